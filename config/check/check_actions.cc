@@ -5,6 +5,7 @@
 #include "config/rules/site_actions.h"
 #include "config/schema/site_overrides.h"
 #include "config/schema/values.h"
+#include "lib/base/work_budget.h"
 #include "lib/http/h1/http1.h"
 #include "lib/http/text/chars.h"
 #include "lib/http/text/pattern.h"
@@ -17,8 +18,13 @@ namespace {
 // Returns true if the predicate holds for the site's own settings or for those of one of its rules.
 template <class Has>
 bool holds_in_site_or_rule(const SiteConfig& site, const Has& has) {
-  return has(site) ||
-         std::ranges::any_of(site.rules, [&](const RuleConfig& rule) { return has(rule.settings->values); });
+  const auto holds = [&](const SiteConfig& values) {
+    const std::size_t entries =
+        values.cache.key_headers.size() + values.cache.key_cookies.size() + values.on_response.size();
+    return !spend_work(16 + 8 * entries, "comparing rules") || has(values);
+  };
+  return holds(site) || std::ranges::any_of(
+                            site.rules, [&](const RuleConfig& rule) { return holds(rule.settings->values); });
 }
 
 void check_cors(const CorsConfig& cors, const std::string& path, Diagnostics& problems) {

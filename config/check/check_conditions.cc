@@ -4,6 +4,7 @@
 #include "config/check/check_parts.h"
 #include "config/schema/site_overrides.h"
 #include "config/schema/values.h"
+#include "lib/base/work_budget.h"
 #include "lib/http/text/pattern.h"
 
 // Detects rules that no request can match.
@@ -34,7 +35,8 @@ bool covers_addresses(const Cidr& wide, const Cidr& narrow) {
 template <class List, class Covers>
 bool is_fully_excluded(const List& when, const List& unless, const Covers& covers) {
   return !when.empty() && std::all_of(when.begin(), when.end(), [&](const auto& wanted) {
-    return std::any_of(unless.begin(), unless.end(), [&](const auto& each) { return covers(each, wanted); });
+    return spend_work(32 * unless.size(), "comparing conditions") &&
+           std::any_of(unless.begin(), unless.end(), [&](const auto& each) { return covers(each, wanted); });
   });
 }
 
@@ -60,7 +62,7 @@ std::string_view contradicting_key(const SiteConfig& site, const RuleConditionCo
 
 bool is_host_of_site(const SiteConfig& site, const HostPattern& host) {
   return std::any_of(site.hosts.begin(), site.hosts.end(), [&](const HostPattern& own) {
-    return covers_hosts(own, host) || covers_hosts(host, own);
+    return !spend_work(16, "comparing conditions") || covers_hosts(own, host) || covers_hosts(host, own);
   });
 }
 
@@ -74,7 +76,8 @@ bool is_acceptable_method(const std::string& method) {
 bool encloses(const RequireConfig& require, const PathPatterns::Value& wide,
               const PathPatterns::Value& narrow) {
   const auto matches = [](const PathPatterns::Value& patterns, std::string_view path) {
-    return std::any_of(patterns.begin(), patterns.end(),
+    return !is_over_budget() &&
+           std::any_of(patterns.begin(), patterns.end(),
                        [path](const std::string& pattern) { return http::matches_pattern(pattern, path); });
   };
   if (narrow.empty()) return wide.empty() && require.except.empty();
@@ -88,6 +91,7 @@ bool encloses(const RequireConfig& require, const PathPatterns::Value& wide,
 // satisfy both.
 bool competes_for_authorization(const SiteConfig& site, const RuleConfig& rule, const RequireConfig& own) {
   if (!own.login && !needs_authorization_for_token(own)) return false;
+  if (!spend_work(8 * site.rules.size(), "comparing rules")) return false;
   const auto competes = [&](const std::optional<RequireConfig>& other, const PathPatterns::Value& paths) {
     return other && (own.login ? needs_authorization_for_token(*other) : other->login.has_value()) &&
            encloses(*other, paths, rule.paths);
@@ -121,6 +125,7 @@ void check_rule_can_match(const SiteConfig& site, const RuleConfig& rule, const 
                                              country.continent()) != when.continents.end();
   };
   if (!when.countries.empty() && !when.continents.empty() &&
+      spend_work(8 * when.countries.size() * when.continents.size(), "comparing conditions") &&
       std::none_of(when.countries.begin(), when.countries.end(), is_on_continent))
     problems.add_error(path + ".when.continent", "can never match, because none of the countries lies there");
   if (const std::string_view key = contradicting_key(site, when, rule.unless); !key.empty())

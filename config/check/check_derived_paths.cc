@@ -6,6 +6,7 @@
 #include "config/rules/target_rewrite.h"
 #include "config/schema/site_overrides.h"
 #include "config/yaml/short_forms.h"
+#include "lib/base/work_budget.h"
 #include "lib/http/text/regex.h"
 #include "lib/http/url/location.h"
 
@@ -45,6 +46,7 @@ std::set<std::string, std::greater<>> example_captures(const PathGuards& guards)
     const std::string path = as_wildcard_pattern(pattern);
     for (std::size_t at = 0; at < path.size() && texts.size() < kMaxExamples; ++at) {
       if (path[at] == '/' || (at != 0 && path[at - 1] != '/')) continue;
+      if (!spend_work(kWorkPerOutputByte * path.size(), "trying example paths")) return texts;
       const std::string rest = path.substr(at);
       texts.insert({rest, rest.substr(0, rest.rfind('.')), rest.substr(0, rest.rfind('/') + 1)});
     }
@@ -62,6 +64,7 @@ std::string expand_example(std::string_view rewrite, const std::string& path, co
                               : name == "{query"                    ? ""
                               : name.find(':') == std::string::npos ? capture
                                                                     : input;
+    if (!spend_work(100 + target.size() + kWorkPerOutputByte * value.size(), "trying example paths")) break;
     target.replace(at, name.size() + 1, value);
     at += value.size();
   }
@@ -112,12 +115,14 @@ std::string find_way_past_guard(const SiteConfig& values, const RuleConfig& rule
   if (sources.empty()) sources = {values.strip_prefix + (values.strip_prefix.ends_with('/') ? "*" : "/*")};
   for (const std::string& source : sources) {
     for (const auto& [capture, input] : captures) {
+      if (!spend_work(500 + 16 * (source.size() + capture.size()), "trying example paths")) return {};
       std::string from = as_wildcard_pattern(source);
       if (const std::size_t star = from.rfind('*'); star != std::string::npos) from.replace(star, 1, capture);
       if (!from.starts_with('/')) from.insert(0, "/");
       const auto excludes = [&](const std::string& each) { return http::TextPattern(each).matches(from); };
       for (auto& [key, to, options] : derive_examples(values, from, capture, input)) {
         if (to.ends_with('/')) to += index;
+        if (!spend_work(500 + 32 * (from.size() + to.size()), "trying example paths")) return {};
         if (to == from || !guards.is_bypassed(from, to, options) ||
             std::ranges::any_of(rule.unless.paths, excludes))
           continue;

@@ -3,6 +3,7 @@
 #include "config/check/check_parts.h"
 #include "config/derived/forward_auth.h"
 #include "config/schema/site_overrides.h"
+#include "lib/base/work_budget.h"
 #include "lib/http/fields/forwarding.h"
 #include "lib/http/fields/hop_by_hop.h"
 #include "lib/http/text/chars.h"
@@ -84,7 +85,8 @@ void warn_of_conditions_on_given_headers(const SiteConfig& site, const RequireFo
                                          const std::string& path, Diagnostics& problems) {
   const auto is_given = [&](std::string_view entry) {
     const std::string_view name = entry.substr(0, entry.find('='));
-    return http::field_id(name) == http::FieldId::kOther &&
+    return spend_work(32 + 8 * forward.headers.size(), "comparing rules") &&
+           http::field_id(name) == http::FieldId::kOther &&
            std::ranges::any_of(forward.headers, [name](const std::string& each) {
              return http::equals_ignoring_case(each, name);
            });
@@ -101,7 +103,8 @@ void warn_of_conditions_on_given_headers(const SiteConfig& site, const RequireFo
     }
   };
   check_limits(site, path + ".limit");
-  for (std::size_t i = 0; i < site.rules.size() && !forward.headers.empty(); ++i) {
+  for (std::size_t i = 0;
+       i < site.rules.size() && !forward.headers.empty() && spend_work(500, "comparing rules"); ++i) {
     const RuleConfig& rule = site.rules[i];
     check_limits(rule.settings->values, config_path_with_index(path + ".rules", i) + ".limit");
     for (const auto& [condition, key] :

@@ -1,6 +1,9 @@
 #include <algorithm>
+#include <set>
 
 #include "config/check/check_parts.h"
+#include "config/rules/site_actions.h"
+#include "config/rules/work_limits.h"
 #include "config/schema/site_overrides.h"
 #include "config/schema/values.h"
 #include "lib/coding/dictionary_fields.h"
@@ -32,6 +35,24 @@ void check_key_settings(const RuleConfig& rule, const std::string& path, Diagnos
   }
 }
 
+bool is_preloaded_key(std::string_view key) {
+  return key.starts_with("upstream.") || key == "health_check" || key == "on_response" ||
+         key == "redirect_map" || key == "error_pages.directory";
+}
+
+// The reader has no budget, so it leaves the compiling of expressions to this check.
+void check_path_expressions(const std::vector<std::string>& patterns, const std::string& path,
+                            Diagnostics& problems) {
+  for (std::size_t i = 0;
+       i < patterns.size() && spend_work(500 + 32 * patterns[i].size(), "indexing patterns"); ++i) {
+    if (!http::is_regex_pattern(patterns[i])) continue;
+    if (const Result<http::Regex> regex = http::Regex::from_pattern(patterns[i]); !regex)
+      problems.add_error(patterns.size() == 1 ? path : config_path_with_index(path, i),
+                         "found " + quote_for_error_message(patterns[i]) +
+                             "; the regular expression is not valid: " + regex.error().context);
+  }
+}
+
 void check_compress_types(const SiteConfig& site, bool compresses, const std::string& path,
                           Diagnostics& problems) {
   for (std::size_t i = 0; i < site.compress_types.size(); ++i) {
@@ -57,6 +78,10 @@ void check_delta_pattern(const SiteConfig& site, const std::string& path, Diagno
 
 void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::string& path,
                  FileLocation files, Diagnostics& problems) {
+  // Every edge builds the site's actions.
+  const std::uint64_t spent_before = WorkBudget::current()->spent();
+  make_site_actions(site, {});
+  const std::uint64_t actions_work = WorkBudget::current()->spent() - spent_before;
   SiteConfig without = site;
   without.rules.clear();
   without.tests.clear();
@@ -71,6 +96,8 @@ void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::st
                          "needs compression; set `compress: true` for the site or in a rule");
   };
   check_compression(site, path);
+  std::set<std::string> header_names;
+  std::uint64_t header_name_bytes = 0;
   for (std::size_t i = 0; i < site.rules.size(); ++i) {
     const RuleConfig& rule = site.rules[i];
     const std::string rule_path = config_path_with_index(path + ".rules", i);
@@ -78,6 +105,7 @@ void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::st
       problems.add_error(rule_path, "sets no key of the site, so that it has no effect");
       continue;
     }
+    check_path_expressions(rule.paths, rule_path + ".path", problems);
     check_rule_tls(site, rule, rule_path, problems);
     check_key_settings(rule, rule_path, problems);
     check_rule_conditions(site, rule, rule_path, problems);
@@ -85,11 +113,24 @@ void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::st
     check_actions(config, site, &rule, rule_path, files, problems);
     for (const auto& [condition, key] :
          {std::pair(&rule.when, ".when"), std::pair(&rule.unless, ".unless")}) {
+      check_path_expressions(condition->paths, rule_path + key + ".path", problems);
+      for (const std::string& entry : condition->headers) {
+        // RuleSet compares each name with the different names before it.
+        const auto [name, is_new] = header_names.insert(entry.substr(0, entry.find('=')));
+        header_name_bytes += is_new ? name->size() + 2 : 0;
+        spend_work(4 * header_name_bytes, "listing headers for Vary");
+      }
       check_value_patterns(condition->headers, rule_path + key + ".header", problems);
       check_value_patterns(condition->cookies, rule_path + key + ".cookie", problems);
       check_value_patterns(condition->query, rule_path + key + ".query", problems);
     }
-    SiteConfig made = apply_rules_to_site(without, {&rule});
+    const std::vector<const RuleConfig*> applied = {&rule};
+    spend_on_site_copy(without, applied);
+    if (is_over_budget_at(rule_path)) return;
+    SiteConfig made = apply_rules_to_site(without, applied);
+    // An edge builds the settings of such a rule when it loads the site.
+    if (std::ranges::any_of(rule.settings->keys, is_preloaded_key) || !rule.settings->values.origins.empty())
+      spend_work(actions_work, "parsing templates");
     check_site(config, made, rule_path, files, problems);
   }
 }

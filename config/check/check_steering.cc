@@ -5,6 +5,7 @@
 
 #include "config/check/check_parts.h"
 #include "config/fleet/flattening.h"
+#include "lib/base/work_budget.h"
 #include "lib/geo/areas.h"
 
 namespace meridian::config {
@@ -19,6 +20,9 @@ bool allows(const ServeFromConfig& from, const FleetRegionConfig& region) {
 
 void check_serve_from(const FleetConfig& config, const ServeFromConfig& from, const std::string& path,
                       Diagnostics& problems) {
+  if (!spend_work(16 * (from.regions.size() + from.countries.size()) * config.regions.size(),
+                  "checking `serve_from`"))
+    return;
   bool names_are_right = true;
   for (std::size_t i = 0; i < from.regions.size(); ++i) {
     const auto is_it = [&](const FleetRegionConfig& region) { return region.name == from.regions[i]; };

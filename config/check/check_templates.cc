@@ -1,11 +1,13 @@
 #include <algorithm>
 #include <array>
+#include <tuple>
 #include <unordered_set>
 
 #include "config/check/check_parts.h"
 #include "config/rules/site_actions.h"
 #include "config/schema/values.h"
 #include "config/yaml/short_forms.h"
+#include "lib/base/work_budget.h"
 #include "lib/http/text/chars.h"
 #include "lib/http/url/url_parts.h"
 
@@ -48,16 +50,20 @@ ValueTemplate parse_and_report(std::string_view text, TemplatePlace place, bool 
   std::vector<std::string> found;
   ValueTemplate parsed(text, place, captures, &found);
   for (const std::string& problem : found) {
+    if (is_over_budget()) break;
     if (is_strict)
       problems.add_error(path, problem);
     else
       problems.warn(path, problem + ". The edge sends it as text; double braces say that this is meant");
   }
-  return parsed;
+  return is_over_budget_at(path) ? ValueTemplate() : parsed;
 }
 
 void warn_of_nginx_variable(std::string_view text, const CapturePatterns& captures, const std::string& path,
                             Diagnostics& problems) {
+  if (!spend_work(text.size() + 200 * static_cast<std::size_t>(std::ranges::count(text, '$')),
+                  "parsing templates"))
+    return;
   const std::string advice = advice_on_nginx_variable(text, captures != nullptr);
   if (!advice.empty()) problems.warn(path, advice);
 }
@@ -188,8 +194,10 @@ void check_fixed_response(const RespondConfig& respond, const CapturePatterns& c
                           const std::string& path, Diagnostics& problems) {
   check_header_edits(respond.headers, false, captures, path + ".headers", problems);
   // Style sheets and scripts have braces of their own.
-  if (place_of_body(respond) != TemplatePlace::kMarkup || respond.body.find("<style") == std::string::npos)
-    parse_and_report(respond.body, place_of_body(respond), false, captures, path + ".body", problems);
+  if (respond.body.find("<style") == std::string::npos)
+    parse_and_report(respond.body, TemplatePlace::kText, false, captures, path + ".body", problems);
+  else
+    std::ignore = ValueTemplate(respond.body, TemplatePlace::kText, captures);  // for its cost
   warn_of_nginx_variable(respond.body, nullptr, path + ".body", problems);
   if (respond.status == 206 || respond.status == 304)
     problems.add_invalid_value(path + ".status", std::to_string(respond.status),

@@ -9,6 +9,7 @@
 #include "config/derived/regional_host_names.h"
 #include "config/derived/zone_layout.h"
 #include "config/derived/zone_names.h"
+#include "lib/base/work_budget.h"
 
 namespace meridian::config {
 namespace {
@@ -203,6 +204,7 @@ class ZoneLayoutBuilder {
     if (site.region_redirect.host.empty()) return;
     if (name->is_wildcard())
       return problems_.add_error(path + ".region_redirect", "needs a site whose `name` is not a wildcard");
+    if (!spend_work(4000 * config_.regions.size(), "naming sites in each region")) return;
     for (const FleetRegionConfig& region : config_.regions) {
       if (const Result<dns::DomainName> in_region = dns::DomainName::parse(region.name, *name))
         add_steered_name(*in_region, index, region.name, path + ".region_redirect");
@@ -257,6 +259,7 @@ class ZoneLayoutBuilder {
       add_host(host.kind == HostPattern::Kind::kWildcard ? "*." + host.name : host.name, index, "", path);
       const std::string tail = region_host_suffix(site, host);
       if (tail.empty()) continue;
+      if (!spend_work(4000 * config_.regions.size(), "naming sites in each region")) return;
       for (const FleetRegionConfig& region : config_.regions)
         add_host(region.name + tail, index, region.name, path);
     }

@@ -4,6 +4,7 @@
 #include "config/rules/request_evaluator.h"
 #include "config/schema/site_overrides.h"
 #include "config/schema/values.h"
+#include "lib/base/work_budget.h"
 
 namespace meridian::config {
 namespace {
@@ -126,6 +127,7 @@ class ExpectationChecker {
     http::FieldList fields;
     http::parse_header_block(lines, fields);
     for (const HeaderValue& header : expected) {
+      if (!spend_work(lines.size(), "running tests")) return;
       std::string joined;
       const std::string_view found = fields.combined_value(header.name, joined);
       if (found == header.value) continue;
@@ -168,11 +170,16 @@ void run_tests_of_site(const SiteConfig& site, const std::string& path, FileLoca
   };
   RequestEvaluator evaluator(site, std::move(environment));
   for (std::size_t i = 0; i < site.tests.size(); ++i) {
+    if (is_over_budget_at(i == 0 ? path + ".rules" : config_path_with_index(path + ".tests", i - 1))) return;
     const SiteTestConfig& test = site.tests[i];
     const std::string test_path = config_path_with_index(path + ".tests", i);
     const std::optional<SampleRequest> request = make_test_request(site, test, test_path, problems);
     if (!request) continue;
     const RequestEvaluation result = evaluator.evaluate(*request);
+    if (result.is_over_budget) {
+      if (problems.document_age() == DocumentAge::kNew) problems.add_error(test_path, result.reason);
+      continue;
+    }
     // Each edge runs such a test with its own file.
     if (!result.redirect_map_error.empty() && may_expect_redirect(test.expect)) continue;
     ExpectationChecker(*request, result, test_path + ".expect", problems).check(test.expect);

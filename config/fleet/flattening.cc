@@ -1,5 +1,7 @@
 #include "config/fleet/flattening.h"
 
+#include <algorithm>
+
 namespace meridian::config {
 
 template FlatConfig flatten_config(RequireConfig, std::set<std::string>*);
@@ -17,7 +19,14 @@ void FlatteningVisitor::mark_implied(const std::string& path, const FlatConfig& 
   if (implied_keys == to_.size() - keys_before) to_[path] = "{}";
 }
 
+bool FlatteningVisitor::is_wanted(std::string_view key) const {
+  if (wanted_ == nullptr) return true;
+  const auto next = std::lower_bound(wanted_->begin(), wanted_->end(), key);
+  return next != wanted_->end() && next->starts_with(key);
+}
+
 void FlatteningVisitor::set(std::string_view key, std::string value) {
+  spend_work(400 + 16 * (path_.size() + value.size()), "listing settings");
   to_[child_path(key)] = std::move(value);
 }
 

@@ -11,6 +11,7 @@
 #include "config/schema/site_overrides.h"
 #include "config/schema/tables.h"
 #include "config/schema/values.h"
+#include "lib/base/work_budget.h"
 
 // A flattened configuration: each value as text, keyed by its dotted path.
 namespace meridian::config {
@@ -77,16 +78,19 @@ class FlatteningVisitor {
  public:
   // `implied` may be nullptr. It receives the keys of optional blocks and list elements that have their
   // default values. If all keys of such a block do, the block's own path gets the value "{}" in `to`.
-  FlatteningVisitor(std::string path, FlatConfig& to, std::set<std::string>* implied = nullptr)
-      : path_(std::move(path)), to_(to), implied_(implied) {}
+  // If `wanted` is given, keys and blocks that begin none of its sorted paths are skipped.
+  FlatteningVisitor(std::string path, FlatConfig& to, std::set<std::string>* implied = nullptr,
+                    const std::vector<std::string>* wanted = nullptr)
+      : path_(std::move(path)), to_(to), implied_(implied), wanted_(wanted) {}
 
   template <class Kind>
   void param(std::string_view key, const typename Kind::Value& value, Kind kind, const ValueConstraints&,
              std::string_view) {
-    set(key, detail::config_value_to_text(kind, value));
+    if (is_wanted(key)) set(key, detail::config_value_to_text(kind, value));
   }
   template <class Struct>
   void block(std::string_view key, Struct& block, std::string_view) {
+    if (!is_wanted(key)) return;
     FlatteningVisitor inner(child_path(key), to_, implied_);
     visit(inner, block);
   }
@@ -111,6 +115,7 @@ class FlatteningVisitor {
  private:
   template <class Struct>
   void flatten_element(const std::string& path, Struct& element) {
+    if (is_over_budget()) return;
     const std::size_t keys_before = to_.size();
     FlatteningVisitor inner(path, to_, implied_);
     visit(inner, element);
@@ -121,6 +126,7 @@ class FlatteningVisitor {
     visit(of_defaults, fresh);
     mark_implied(path, defaults, keys_before);
   }
+  bool is_wanted(std::string_view key) const;
   void mark_implied(const std::string& path, const FlatConfig& defaults, std::size_t keys_before);
   void set(std::string_view key, std::string value);
   std::string child_path(std::string_view key) const;
@@ -129,6 +135,7 @@ class FlatteningVisitor {
   std::string path_;
   FlatConfig& to_;
   std::set<std::string>* implied_;
+  const std::vector<std::string>* wanted_;
 };
 
 template <class Struct>

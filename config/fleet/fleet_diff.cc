@@ -7,6 +7,7 @@
 #include <type_traits>
 
 #include "config/fleet/flattening.h"
+#include "config/rules/work_limits.h"
 #include "config/schema/fleet_tables.h"
 #include "config/schema/site_equality.h"
 
@@ -59,6 +60,7 @@ std::vector<ConfigKeyChange> diff_written_keys(const Struct& before, const Struc
   std::set<std::string> new_implied;
   FlatConfig old_keys = flatten_config(before, &old_implied);
   FlatConfig new_keys = flatten_config(after, &new_implied);
+  if (is_over_budget()) return {};
   if constexpr (std::is_same_v<Struct, SiteConfig>)
     erase_equal_last_rules(before.rules.size(), after.rules.size(), old_keys, new_keys);
   std::vector<ConfigKeyChange> changes = diff_keys(old_keys, new_keys);
@@ -83,6 +85,7 @@ void compare(std::string_view part, const std::vector<Struct>& before, const std
              std::vector<FleetConfigChange>& to) {
   std::map<std::string_view, const Struct*> old;
   for (const Struct& each : before) old.emplace(each.name, &each);
+  std::uint64_t work_left = kDiffWork;
   for (const Struct& each : after) {
     const auto found = old.find(each.name);
     const bool is_new = found == old.end();
@@ -93,10 +96,16 @@ void compare(std::string_view part, const std::vector<Struct>& before, const std
         continue;
       }
     }
-    std::vector<ConfigKeyChange> keys = diff_written_keys(is_new ? Struct() : *found->second, each);
+    WorkBudget budget(std::min(work_left, kSiteDiffWork));
+    std::vector<ConfigKeyChange> keys;
+    if (budget.spend(1, "listing settings"))
+      keys = budget.run([&] { return diff_written_keys(is_new ? Struct() : *found->second, each); });
+    work_left -= budget.spent();
+    if (budget.is_exceeded()) keys.clear();
     if (is_new) std::erase_if(keys, [](const ConfigKeyChange& change) { return change.key == "name"; });
-    if (is_new || !keys.empty())
-      to.push_back({std::string(part), each.name, is_new ? ChangeKind::kAdded : ChangeKind::kChanged, keys});
+    if (is_new || !keys.empty() || budget.is_exceeded())
+      to.push_back({std::string(part), each.name, is_new ? ChangeKind::kAdded : ChangeKind::kChanged, keys,
+                    budget.is_exceeded()});
     if (!is_new) old.erase(found);
   }
   for (const Struct& each : before) {

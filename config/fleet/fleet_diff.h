@@ -28,6 +28,7 @@ struct FleetConfigChange {
   ChangeKind kind = ChangeKind::kChanged;
   // The changed keys of the section. For an added section, only the keys that differ from their defaults.
   std::vector<ConfigKeyChange> keys;
+  bool is_over_budget = false;  // true if `keys` is empty because comparing them takes too much work
 };
 
 // Returns the differences between two fleet configurations, by site and key. Sites and regions are matched by

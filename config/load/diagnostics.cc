@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/load/parsed_site_list.h"
+#include "config/rules/work_limits.h"
 
 namespace meridian::config {
 namespace {
@@ -33,14 +34,54 @@ void Diagnostics::record_position(const std::string& path, FilePosition place) {
   positions_.emplace(path, place);
 }
 
-bool Diagnostics::has_passed(std::size_t site, SiteCheck check, std::uint64_t context) const {
-  return parsed_sites_ != nullptr && parsed_sites_->has_site(site) &&
-         parsed_sites_->sites[site]->passed_checks[static_cast<std::size_t>(check)] == (context | 1U);
+std::uint64_t Diagnostics::scaled_work(std::uint64_t units) const {
+  return age_ == DocumentAge::kStored ? units * kStoredDocumentFactor : units;
 }
 
-void Diagnostics::record_pass(std::size_t site, SiteCheck check, std::uint64_t context) {
-  if (parsed_sites_ != nullptr && parsed_sites_->has_site(site))
-    parsed_sites_->sites[site]->passed_checks[static_cast<std::size_t>(check)] = context | 1U;
+void Diagnostics::check_site_once(std::size_t site, SiteCheck check, std::uint64_t context,
+                                  const std::function<bool()>& run) {
+  if (is_over_budget_) return;
+  const auto kind = static_cast<std::size_t>(check);
+  const bool is_advice = check == SiteCheck::kWarnings;
+  const std::uint64_t of_site = is_advice ? kSiteWork / 8 : scaled_work(kSiteWork);
+  const std::uint64_t shared =
+      (is_advice ? kDocumentWork / 8 : scaled_work(kDocumentWork)) - shared_work_[kind];
+  const std::uint64_t limit = std::min(of_site, kReservedSiteWork + shared);
+  const ParsedSite* const parsed =
+      parsed_sites_ != nullptr && parsed_sites_->has_site(site) ? parsed_sites_->sites[site].get() : nullptr;
+  // A skipped check costs as much as before, so that the cache changes no result.
+  std::uint64_t spent = parsed != nullptr && parsed->passed_checks[kind] == (context | 1U)
+                            ? parsed->check_work[kind].load()
+                            : UINT64_MAX;
+  if (spent > limit) {
+    WorkBudget budget(limit);
+    const std::size_t before = reasons_to_repeat_;
+    const bool is_complete = budget.run(run);
+    spent = budget.spent();
+    if (budget.is_exceeded()) {
+      const std::string path = "sites[" + std::to_string(site) + "]";
+      add_error_at(find_position(budget.place().starts_with(path) ? budget.place() : path), path,
+                   (is_advice ? "may lack warnings, because " : "") +
+                       budget.describe(limit == of_site ? "a site" : "the document"));
+      is_over_budget_ = !is_advice;
+    } else if (is_complete && reasons_to_repeat_ == before && parsed != nullptr) {
+      parsed->check_work[kind] = spent;
+      parsed->passed_checks[kind] = context | 1U;
+    }
+  }
+  shared_work_[kind] += spent - std::min(spent, kReservedSiteWork);
+}
+
+void Diagnostics::check_within_budget(const std::function<void()>& run) {
+  WorkBudget budget(scaled_work(kSiteWork));
+  budget.run(run);
+  if (budget.is_exceeded()) add_error("", budget.describe("the document"));
+}
+
+// Returns false if the budget is exceeded, because the message may then be due to an unfinished check.
+bool Diagnostics::spend_on_message(const std::string& path, std::string_view sentence) {
+  spend_work(2000 + kWorkPerOutputByte * (path.size() + sentence.size()), "reporting mistakes");
+  return !is_over_budget_at(path);
 }
 
 void Diagnostics::add_invalid_value(const std::string& path, std::string_view found,
@@ -49,16 +90,19 @@ void Diagnostics::add_invalid_value(const std::string& path, std::string_view fo
 }
 
 void Diagnostics::add_error(const std::string& path, std::string_view sentence) {
+  if (is_over_budget_at(path)) return;
   add_error_at(find_position(path), path, sentence);
 }
 
 void Diagnostics::add_error_at(FilePosition place, const std::string& path, std::string_view sentence) {
+  if (!spend_on_message(path, sentence)) return;
   ++reasons_to_repeat_;
   error_paths_.insert(path);
   store_line(format_line(place, path, sentence));
 }
 
 void Diagnostics::warn_at(FilePosition place, const std::string& path, std::string_view sentence) {
+  if (!spend_on_message(path, sentence)) return;
   ++reasons_to_repeat_;
   if (diverted_notes_ != nullptr)
     return diverted_notes_->placed.push_back({path, place, std::string(sentence)});

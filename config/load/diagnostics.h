@@ -1,7 +1,9 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -25,12 +27,17 @@ struct ParsedSiteList;  // defined in config/load/parsed_site_list.h
 enum class SiteCheck : std::uint8_t { kOnOtherMachine, kOnThisMachine, kAbsolutePaths, kWarnings, kTests };
 inline constexpr std::size_t kSiteCheckCount = 5;
 
+// A stored document has been accepted before, so it gets larger work budgets.
+enum class DocumentAge : std::uint8_t { kNew, kStored };
+
 // Collects the errors and warnings of one configuration load, each with its file position. Validation after
 // parsing identifies a value by its path ("sites[1].hosts[0]"); the parser records the position of each path.
 class Diagnostics {
  public:
   // `file` is the file name that prefixes each message.
-  explicit Diagnostics(std::string file) : file_(std::move(file)) {}
+  explicit Diagnostics(std::string file, DocumentAge age = DocumentAge::kNew)
+      : file_(std::move(file)), age_(age) {}
+  DocumentAge document_age() const { return age_; }
 
   void record_position(const std::string& path, FilePosition place);
   bool has_key(const std::string& path) const { return positions_.contains(path); }
@@ -88,25 +95,27 @@ class Diagnostics {
 
   // Calls `run`, unless it has found nothing in an earlier configuration with the same text of this site and
   // the same `context`. The latter is a hash of everything else that `run` reads. `run` returns false if it
-  // has omitted a check.
-  template <class Run>
-  void check_site_once(std::size_t site, SiteCheck check, std::uint64_t context, const Run& run) {
-    if (has_passed(site, check, context)) return;
-    const std::size_t before = reasons_to_repeat_;
-    if (run() && reasons_to_repeat_ == before) record_pass(site, check, context);
-  }
+  // has omitted a check. `run` spends from the site's work budget, and its messages are dropped once that is
+  // exceeded.
+  void check_site_once(std::size_t site, SiteCheck check, std::uint64_t context,
+                       const std::function<bool()>& run);
+  // Calls `run` with a work budget, for checks that span sites.
+  void check_within_budget(const std::function<void()>& run);
   // Records that a check has looked at the file system, so that check_site_once() must repeat it.
   void note_file_access() { ++reasons_to_repeat_; }
 
  private:
-  bool has_passed(std::size_t site, SiteCheck check, std::uint64_t context) const;
-  void record_pass(std::size_t site, SiteCheck check, std::uint64_t context);
+  std::uint64_t scaled_work(std::uint64_t units) const;
+  static bool spend_on_message(const std::string& path, std::string_view sentence);
   // Returns the position of the value at `path`, or of its nearest ancestor that appears in the file.
   FilePosition find_position(std::string path) const;
   // Returns the file that holds the value at `path`.
   const std::string& find_file(const std::string& path) const;
 
   std::string file_;
+  DocumentAge age_;
+  std::array<std::uint64_t, kSiteCheckCount> shared_work_{};  // spent beyond the sites' reserves
+  bool is_over_budget_ = false;
   std::map<std::string, std::string> files_;
   std::map<std::string, std::string> replacements_;  // keyed by the quoted value
   std::map<std::string, FilePosition> positions_;

@@ -156,8 +156,10 @@ void check_fleet(FleetConfig& config, Diagnostics& problems) {
   check_stand_ins(config, problems);
   warn_of_missing_health(config, problems);
   if (config.acme) check_fleet_acme_config(*config.acme, problems);
-  check_steering(config, problems);
-  check_dns_zone_config(config, problems);
+  problems.check_within_budget([&] {
+    check_steering(config, problems);
+    check_dns_zone_config(config, problems);
+  });
 }
 
 // Resolves `include` only if `sources` is given.
@@ -202,15 +204,14 @@ bool is_replaced(const FleetMember& leaving, const std::vector<FleetMember>& mem
                      [&](const FleetMember& other) { return other.address == leaving.address; });
 }
 
-}  // namespace
-
-Result<std::shared_ptr<const FleetConfig>> parse_shared_fleet_config(std::string_view text,
-                                                                     const std::string& name,
-                                                                     Warnings& warnings) {
+Result<std::shared_ptr<const FleetConfig>> parse_or_reuse_fleet_config(std::string_view text,
+                                                                       const std::string& name,
+                                                                       DocumentAge age, Warnings& warnings) {
   static RecentFleetConfigs recent;
   std::shared_ptr<const RecentFleetConfigs::Entry> entry = recent.find(text);
-  if (entry == nullptr) {
-    Diagnostics problems(name);
+  // A recent result may have had the budgets of a stored document.
+  if (const bool is_recent = entry != nullptr; !is_recent || age == DocumentAge::kNew) {
+    Diagnostics problems(name, age);
     auto parsed = std::make_shared<RecentFleetConfigs::Entry>();
     read_fleet(text, problems, parsed->config);
     if (!problems.empty()) return to_config_failure(problems);
@@ -218,10 +219,25 @@ Result<std::shared_ptr<const FleetConfig>> parse_shared_fleet_config(std::string
     parsed->name = name;
     parsed->warnings = collect_rule_warnings(parsed->config.sites, problems);
     entry = std::move(parsed);
-    if (entry->config.sites.size() >= process_site_parse_cache().min_sites()) recent.add(entry);
+    if (!is_recent && entry->config.sites.size() >= process_site_parse_cache().min_sites()) recent.add(entry);
   }
   warnings = entry->warnings_named(name);
   return std::shared_ptr<const FleetConfig>(entry, &entry->config);
+}
+
+}  // namespace
+
+Result<std::shared_ptr<const FleetConfig>> parse_shared_fleet_config(std::string_view text,
+                                                                     const std::string& name,
+                                                                     Warnings& warnings) {
+  return parse_or_reuse_fleet_config(text, name, DocumentAge::kStored, warnings);
+}
+
+Result<FleetConfig> parse_new_fleet_config(std::string_view text, const std::string& name) {
+  Warnings unread;
+  const auto shared = parse_or_reuse_fleet_config(text, name, DocumentAge::kNew, unread);
+  if (!shared) return Failure(shared.error());
+  return **shared;
 }
 
 Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string& name, Warnings& warnings) {
@@ -259,7 +275,7 @@ Result<void> check_access_files(const EdgeConfig& config, std::string_view fleet
   if (found.empty()) return {};
   // Some files are unreadable. Parse the fleet configuration again and repeat the check, so that the errors
   // get line and column numbers.
-  Diagnostics placed(name);
+  Diagnostics placed(name, DocumentAge::kStored);
   FleetConfig fleet;
   read_fleet(fleet_config_text, placed, fleet);
   resolve_secrets(fleet, secrets_folder(config), placed);
@@ -395,7 +411,7 @@ Result<EdgeConfig> build_effective_edge_config(const EdgeConfig& local, std::str
 Result<EdgeConfig> build_effective_edge_config(const EdgeConfig& local, std::string_view fleet_config_text,
                                                const std::string& name, const std::string& self,
                                                const std::vector<FleetMember>& members, Warnings* warnings) {
-  Diagnostics problems(name);
+  Diagnostics problems(name, DocumentAge::kStored);
   FleetConfig fleet;
   read_fleet(fleet_config_text, problems, fleet);
   if (problems.empty()) check_allowed_files(fleet, local, problems);

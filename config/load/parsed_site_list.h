@@ -38,7 +38,7 @@ struct SiteYamlSize {
 };
 
 // One element of `sites` as the reader returned it, independent of its place in the file. Configurations in
-// which the element has the same text share this object. Immutable, except for `passed_checks`.
+// which the element has the same text share this object. Immutable, except for its atomics.
 struct ParsedSite {
   // A position or a warning that the reader recorded.
   struct Note {
@@ -65,6 +65,8 @@ struct ParsedSite {
   std::vector<std::pair<std::string, std::string>> replacements;  // see Diagnostics::replace_quoted_value()
   // For each SiteCheck, the context in which it last found nothing; 0 if it has not.
   mutable std::array<std::atomic<std::uint64_t>, kSiteCheckCount> passed_checks{};
+  // The work that each passed check took.
+  mutable std::array<std::atomic<std::uint64_t>, kSiteCheckCount> check_work{};
 };
 
 // The sites of one configuration text, with their places in it.

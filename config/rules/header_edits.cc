@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "lib/base/work_budget.h"
 #include "lib/http/caching/cache_control.h"
 #include "lib/http/text/chars.h"
 #include "lib/http/text/pattern.h"
@@ -62,20 +63,12 @@ bool matches_header_pattern(std::string_view pattern, std::string_view name) {
 
 }  // namespace
 
-TemplatePlace place_of_header_value(std::string_view name, std::string_view value) {
-  const http::FieldId id = http::field_id(name);
-  if (id == http::FieldId::kCookie || id == http::FieldId::kSetCookie) return TemplatePlace::kCookie;
-  const bool is_url = id == http::FieldId::kLocation || id == http::FieldId::kContentLocation;
-  // A header or a parameter at the start supplies a whole URL, which must not be encoded.
-  return is_url && !value.starts_with("{header:") && !value.starts_with("{query:") ? TemplatePlace::kUrl
-                                                                                   : TemplatePlace::kHeader;
-}
-
 void HeaderEdits::Edit::append_line(const TemplateInput& input, std::string& to) const {
-  if (value.empty()) return;
+  if (value.empty() || !spend_work(8 * name.size(), "editing headers")) return;
   const std::size_t line = to.size();
   const std::size_t begin = to.append(name).append(": ").size();
   value.append_to(input, to);
+  if (is_over_budget_at(name)) return to.resize(line);
   while (to.size() > begin && http::is_blank(to.back())) to.pop_back();
   if (to.size() == begin) return to.resize(line);
   if (http::is_blank(to[begin])) to.erase(begin, to.find_first_not_of(" \t", begin) - begin);
@@ -99,6 +92,7 @@ HeaderEdits::HeaderEdits(const HeaderValues::Value& headers, Direction direction
     edit.value = is_literal ? ValueTemplate::literal(header.value)
                             : ValueTemplate(header.value, place_of_header_value(edit.name, header.value),
                                             find_patterns(header));
+    edit.value.mark_copies_of_header(edit.name);
     edit.skips_errors = direction == Direction::kResponse && grants_cache_lifetime(edit.name, header.value);
     edit.repeats_for_each_cookie = http::field_id(edit.name) == http::FieldId::kSetCookie &&
                                    edit.value.reads_response_header("Set-Cookie");

@@ -53,9 +53,6 @@ class HeaderEdits {
   Direction direction_ = Direction::kResponse;
 };
 
-// Returns the place of a header's value: a URL for Location, and header text otherwise.
-TemplatePlace place_of_header_value(std::string_view name, std::string_view value);
-
 // Calls `fn` with the name and the whole text of each line of a header block.
 template <class Fn>
 void for_each_header_line(std::string_view block, const Fn& fn) {

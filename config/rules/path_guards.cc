@@ -4,6 +4,7 @@
 
 #include "config/fleet/flattening.h"
 #include "config/schema/site_overrides.h"
+#include "lib/base/work_budget.h"
 #include "lib/http/url/path_interpretations.h"
 
 namespace meridian::config {
@@ -37,7 +38,7 @@ PathGuards::PathGuards(const SiteConfig& site) {
 
 void PathGuards::add(Kind kind, bool is_on, const SiteConfig& values, const RuleConfig& rule,
                      std::vector<PathPatternMatcher::Pattern>& paths) {
-  if (!is_on && guards_.empty()) return;
+  if ((!is_on && guards_.empty()) || is_over_budget()) return;
   const std::vector<std::string> all = {"*"};
   for (const std::string& path : rule.paths.empty() ? all : rule.paths)
     paths.push_back({path, static_cast<std::uint32_t>(guards_.size())});
@@ -68,6 +69,7 @@ std::optional<std::vector<const PathGuards::Guard*>> PathGuards::guards_of(std::
   paths_.find(readings.interpreted_paths(), found);
   std::vector<const Guard*> guards;
   for (const std::uint32_t index : found) {
+    if (!spend_work(64 + guards.size(), "comparing guards")) return std::nullopt;
     const Guard& guard = guards_[index];
     if (guard.except.contains(path, readings.interpreted_paths()) || guard.unless.matches(path) ||
         !(guard.only.matches(path) || guard.only.matches(readings.most_normalized_path())))
@@ -87,10 +89,12 @@ bool PathGuards::is_bypassed(std::string_view from, std::string_view to, Options
   const std::vector<const Guard*> passed = guards_of(from).value_or(std::vector<const Guard*>());
   const auto has_like = [](const std::vector<const Guard*>& list, const Guard& guard) {
     return std::ranges::any_of(list, [&](const Guard* each) {
-      return each->kind == guard.kind && each->lifts == guard.lifts && each->demand == guard.demand;
+      return !spend_work(8 + guard.demand.size() / 16, "comparing guards") ||
+             (each->kind == guard.kind && each->lifts == guard.lifts && each->demand == guard.demand);
     });
   };
   return std::ranges::any_of(*needed, [&](const Guard* guard) {
+    if (!spend_work(4 * passed.size(), "comparing guards")) return true;
     if (guard->lifts || (options.ignores_deny && guard->kind == Kind::kDeny) ||
         (options.ignores_require && guard->kind == Kind::kRequire && guard->only.matches(from)) ||
         (options.ignores_site_wide && guard->is_site_wide))

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "lib/base/work_budget.h"
 #include "lib/http/text/pattern.h"
 
 namespace meridian::config {
@@ -70,7 +71,10 @@ void PathPatternMatcher::MiddleIndex::find(std::string_view path, std::vector<st
       if (!filter_[hash >> (64 - kMiddleFilterBits)]) continue;
       const auto known = patterns_.find(hash);
       // A window that the path repeats is checked only at its first position.
-      if (known == patterns_.end() || path.find(path.substr(at, size)) != at) continue;
+      if (known == patterns_.end()) continue;
+      const std::size_t first = path.find(path.substr(at, size));
+      if (!spend_work(first, "matching patterns")) return;
+      if (first != at) continue;
       for (const Pattern& pattern : known->second) {
         if (http::matches_pattern(pattern.text, path)) to.push_back(pattern.number);
       }
@@ -154,6 +158,9 @@ PathPatternMatcher::PathPatternMatcher(std::vector<Pattern> patterns) {
   std::vector<IndexedPattern> tails;
   std::vector<http::RegexSet::Member> regexes;
   std::unordered_map<std::string, std::size_t> users_of_literal;
+  std::erase_if(patterns, [](const Pattern& each) {
+    return !spend_work(500 + 32 * each.text.size(), "indexing patterns");
+  });
   for (const Pattern& pattern : patterns) ++users_of_literal[std::string(longest_literal_end(pattern.text))];
   for (Pattern& pattern : patterns) {
     if (http::is_regex_pattern(pattern.text)) {
@@ -182,6 +189,7 @@ void PathPatternMatcher::find(std::string_view path, std::vector<std::uint32_t>&
   if (!heads_.empty()) heads_.find(path, to);
   if (!tails_.empty()) tails_.find(path, to);
   if (!has_rare_kinds_) return;
+  if (!spend_work(16 * path.size(), "matching patterns")) return;
   if (!middles_.empty()) middles_.find(path, to);
   if (!regexes_.empty()) regexes_.find(path, to);
 }
@@ -189,8 +197,8 @@ void PathPatternMatcher::find(std::string_view path, std::vector<std::uint32_t>&
 bool PathPatternMatcher::matches(std::string_view path) const {
   thread_local std::vector<std::uint32_t> found;  // reused, because a hit must not allocate
   found.clear();
-  find(path, found);
-  return !found.empty();
+  if (!is_over_budget()) find(path, found);
+  return spend_work(32 + path.size() + 16 * found.size(), "matching patterns") && !found.empty();
 }
 
 }  // namespace meridian::config

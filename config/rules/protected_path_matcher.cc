@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lib/base/work_budget.h"
 #include "lib/http/text/pattern.h"
 #include "lib/http/url/path_interpretations.h"
 
@@ -13,6 +14,7 @@ PathPatternMatcher expand_patterns(const std::vector<PathPatternMatcher::Pattern
                                    std::vector<std::string> (*expand)(std::string_view)) {
   std::vector<PathPatternMatcher::Pattern> expanded;
   for (const PathPatternMatcher::Pattern& pattern : patterns) {
+    if (!spend_work(64 * pattern.text.size(), "indexing patterns")) break;
     for (std::string& text : expand(pattern.text)) expanded.push_back({std::move(text), pattern.number});
   }
   return PathPatternMatcher(std::move(expanded));
@@ -23,6 +25,7 @@ void find_each_once(const PathPatternMatcher& patterns, std::span<const std::str
   to.clear();
   for (const std::string_view reading : readings) patterns.find(reading, to);
   if (to.size() < 2) return;
+  if (!spend_work(64 * to.size(), "matching patterns")) return to.clear();
   std::sort(to.begin(), to.end());
   to.erase(std::unique(to.begin(), to.end()), to.end());
 }

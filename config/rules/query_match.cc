@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "lib/base/work_budget.h"
 #include "lib/http/message.h"
 #include "lib/http/text/chars.h"
 #include "lib/http/text/pattern.h"
@@ -60,7 +61,7 @@ bool name_matches(std::string_view pattern, std::string_view name, NameCase name
   pattern.remove_prefix(star + 1);
   while ((star = pattern.find('*')) != std::string_view::npos) {
     while (!http::equals_ignoring_case(pattern.substr(0, star), name.substr(0, star))) {
-      if (name.empty()) return false;
+      if (name.empty() || !spend_work(4 + star, "matching the query")) return false;
       name.remove_prefix(1);
     }
     name.remove_prefix(star);
@@ -112,8 +113,10 @@ bool value_matches(const http::TextPattern& pattern, std::string_view encoded) {
 bool any_reading_has(std::string_view query, std::string_view name, const http::TextPattern& value,
                      NameCase name_case, bool matches) {
   const auto test = [&](std::string_view found, std::string_view encoded) {
-    return may_be_read_as(found, name, name_case) && value_matches(value, encoded) == matches;
+    return spend_work(32 + 8 * name.size(), "matching the query") && may_be_read_as(found, name, name_case) &&
+           value_matches(value, encoded) == matches;
   };
+  if (!spend_work(16 * query.size() + value.text().size(), "matching the query")) return false;
   // Some frameworks also split the query at ";", so try that too. Skip it if the configured value contains
   // ";", because this origin then evidently does not split there.
   const bool splits =

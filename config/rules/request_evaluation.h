@@ -65,8 +65,9 @@ struct RequestEvaluation {
     kCache
   };
   Outcome outcome = Outcome::kRefused;
-  int status = 0;      // that of the edge's own answer; 0 if the origin or the cache supplies it
-  std::string reason;  // a phrase that names the cause of the edge's own answer
+  int status = 0;               // that of the edge's own answer; 0 if the origin or the cache supplies it
+  std::string reason;           // a phrase that names the cause of the edge's own answer
+  bool is_over_budget = false;  // if true, the request is refused, and `reason` names the budget
   http::MissReason bypass = http::MissReason::kNone;
 
   std::vector<RuleSet::Candidate> rules;

@@ -10,6 +10,7 @@
 #include "config/rules/client_geo.h"
 #include "config/rules/predicted_origin_request.h"
 #include "config/rules/response_header_editor.h"
+#include "config/rules/work_limits.h"
 #include "config/schema/site_overrides.h"
 #include "config/schema/values.h"
 #include "lib/http/fields/forwarding.h"
@@ -74,7 +75,13 @@ class RequestEvaluator::Run final : public RuleMatchInput {
         check_message() && check_requirements() && admit() && make_key())
       predict_fetch();
     set_response_headers();
-    return std::move(result_);
+    if (!is_over_budget()) return std::move(result_);
+    RequestEvaluation refused;
+    refused.settings = result_.settings;
+    refused.status = 400;
+    refused.is_over_budget = true;
+    refused.reason = request_budget_error(*WorkBudget::current()).context;
+    return refused;
   }
 
   const http::RequestHead& head() const override { return head_; }
@@ -127,7 +134,7 @@ class RequestEvaluator::Run final : public RuleMatchInput {
     fill_input(client_head_, head_.path, {}, input);
     for (const HeaderEdits::Edit& edit : fixed.headers.edits()) edit.append_line(input, own_lines_);
     if (fixed.body.placeholders() != 0) http::append_field(own_lines_, "X-Content-Type-Options", "nosniff");
-    result_.body = fixed.body.expand(input);
+    body_ = &fixed.body;
     return answer(outcome, fixed.status, reason);
   }
 
@@ -147,7 +154,11 @@ class RequestEvaluator::Run final : public RuleMatchInput {
     if (error != http::UriError::kNone)
       return refuse(400, std::string("the request target is invalid: ").append(http::reason_token(error)));
     rules().match(path(), *this, match_);
-    result_.rules = rules().find_candidates(path(), *this);
+    if (is_over_budget()) return false;
+    // An edge does not list the candidates.
+    WorkBudget listing(kRequestWork);
+    result_.rules = listing.run([&] { return rules().find_candidates(path(), *this); });
+    evaluator_.other_work_ += listing.spent();
     const std::string_view sent_path = path_before_query(request_.target);
     is_path_clear_ = readings_.compute_for_path(sent_path);
     if (!is_path_clear_ && rules().has_path_rate_limits() && head_.method != http::Method::kPurge &&
@@ -157,7 +168,7 @@ class RequestEvaluator::Run final : public RuleMatchInput {
     std::vector<const RuleConfig*> applied;
     for (const std::uint32_t rule : match_.rules) applied.push_back(&rules().at(rule));
     result_.settings = evaluator_.settings_for(applied);
-    return true;
+    return !is_over_budget();
   }
 
   bool check_method_and_denial() {
@@ -219,6 +230,8 @@ class RequestEvaluator::Run final : public RuleMatchInput {
   bool check_requirements() {
     if (evaluator_.requirements_.empty()) return true;
     if (!is_path_clear_) return refuse(400, kAmbiguousPathReason);
+    if (!spend_work(32 * evaluator_.requirements_.size() * head_.fields.size(), "comparing guards"))
+      return false;
     for (const RequestEvaluation::Requirement& each : evaluator_.requirements_)
       AssumedCredentials::remove_identity_headers(*each.config, head_.fields);
     std::vector<std::uint32_t> found;
@@ -262,6 +275,7 @@ class RequestEvaluator::Run final : public RuleMatchInput {
   }
 
   bool admit() {
+    if (!spend_on_name_lists(actions(), head_.fields) || is_over_budget()) return false;
     if (actions().respond)
       return send_fixed_response(*actions().respond, Outcome::kFixedResponse, "`respond`");
     if (site().origins.empty()) return refuse(404, "the site has no origin for this request");
@@ -312,6 +326,7 @@ class RequestEvaluator::Run final : public RuleMatchInput {
       return static_cast<void>(
           refuse(bucket_status, "a bucket gets only GET and HEAD requests for an object"));
 
+    if (!spend_work(8 * site().origins.size() * target->size(), "listing origins")) return;
     result_.outcome = bypasses_cache() ? Outcome::kPass : Outcome::kCache;
     result_.origin_request = predict_origin_request(
         *result_.settings, {head_, input, bypasses_cache() ? head_.authority : key_.authority(), *target,
@@ -373,6 +388,8 @@ class RequestEvaluator::Run final : public RuleMatchInput {
     const std::string_view blocks[] = {own_lines_};
     ResponseHeaderEditor editor;
     result_.response_lines = editor.edit(actions(), response, input, blocks);
+    input.response_headers = {};
+    if (body_ != nullptr) result_.body = body_->expand(input, place_of_body(result_.response_lines));
   }
 
   RequestEvaluator& evaluator_;
@@ -389,6 +406,7 @@ class RequestEvaluator::Run final : public RuleMatchInput {
   bool is_personal_ = false;
   std::string keyed_lines_, client_geo_;  // backing storage for headers in `head_`
   std::string own_lines_;                 // the headers of the edge's own answer, before `response_headers`
+  const ValueTemplate* body_ = nullptr;
   RequestEvaluation result_;
 };
 
@@ -402,20 +420,31 @@ RequestEvaluator::RequestEvaluator(const SiteConfig& site, Environment environme
 }
 
 RequestEvaluation RequestEvaluator::evaluate(const SampleRequest& request) {
-  return Run(*this, request).run();
+  WorkBudget budget(kRequestWork);
+  other_work_ = 64 * (request.target.size() + request.header_lines.size()) + 100 * requirements_.size();
+  RequestEvaluation result = budget.run([&] { return Run(*this, request).run(); });
+  spend_work(budget.spent() + other_work_, "running tests");
+  spend_on_site_copy(result.settings->site, {});
+  return result;
 }
 
 std::shared_ptr<const EffectiveSettings> RequestEvaluator::settings_for(
     const std::vector<const RuleConfig*>& rules) {
-  constexpr std::size_t kMaxCached = 256;
+  constexpr std::size_t kMaxCached = 16;
   if (const auto known = settings_.find(rules); known != settings_.end()) return known->second;
   auto made = std::make_shared<EffectiveSettings>();
-  made->site = apply_rules_to_site(site_, rules);
-  // An edge has resolved the secrets. A result must not show them, and must be the same on a control node.
-  for (HeaderValue& header : made->site.request_headers) {
-    if (!header.secret.empty()) header.value = secret_placeholder(header.secret);
-  }
-  made->actions = make_site_actions(made->site, rules);
+  WorkBudget budget(kCombinationWork);
+  budget.run([&] {
+    if (!spend_on_site_copy(site_, rules)) return;
+    made->site = apply_rules_to_site(site_, rules);
+    // An edge has resolved the secrets. A result must not show them, and must be the same on a control node.
+    for (HeaderValue& header : made->site.request_headers) {
+      if (!header.secret.empty()) header.value = secret_placeholder(header.secret);
+    }
+    made->actions = make_site_actions(made->site, rules);
+  });
+  other_work_ += budget.spent();
+  if (budget.is_exceeded() && !spend_work(budget.spent(), "combining rules")) return made;
   if (settings_.size() >= kMaxCached) settings_.clear();
   return settings_.emplace(rules, std::move(made)).first->second;
 }

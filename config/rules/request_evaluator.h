@@ -28,6 +28,7 @@ class RequestEvaluator {
   // `site` must be valid. Results point into this object.
   RequestEvaluator(const SiteConfig& site, Environment environment);
 
+  // The request has its own budget, as on an edge. All work also counts against the current WorkBudget.
   RequestEvaluation evaluate(const SampleRequest& request);
 
  private:
@@ -37,7 +38,8 @@ class RequestEvaluator {
   const Result<std::shared_ptr<const RedirectMap>>& redirect_map(const std::string& file);
 
   Environment environment_;
-  SiteConfig site_;  // without its rules and tests
+  std::uint64_t other_work_ = 0;  // of the current evaluation, outside the request's budget
+  SiteConfig site_;               // without its rules and tests
   RuleSet rules_;
   std::vector<RequestEvaluation::Requirement> requirements_;
   ProtectedPathMatcher required_paths_;  // its numbers are indexes of `requirements_`

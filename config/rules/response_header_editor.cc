@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "lib/base/work_budget.h"
+
 namespace meridian::config {
 namespace {
 
@@ -39,6 +41,7 @@ void copy_header_lines(std::string_view block, std::uint32_t initials, std::stri
 void append_edited_cookies(const HeaderEdits::Edit& edit, const TemplateInput& input,
                            std::span<const std::string_view> blocks, std::string& to) {
   for (const std::string_view block : blocks) {
+    if (!spend_work(16 * block.size(), "editing headers")) return;
     for_each_header_line(block, [&](std::string_view name, std::string_view line) {
       if (!http::equals_ignoring_case(name, "Set-Cookie")) return;
       TemplateInput of_cookie = input;
@@ -52,18 +55,20 @@ void append_edited_cookies(const HeaderEdits::Edit& edit, const TemplateInput& i
 
 bool ResponseHeaderEditor::is_removed(std::string_view name, std::size_t first_list, int status) const {
   for (std::size_t i = first_list; i < lists_.size(); ++i) {
-    if (lists_[i]->removes(name, status)) return true;
+    if (!spend_work(8 * lists_[i]->edits().size(), "editing headers") || lists_[i]->removes(name, status))
+      return true;
   }
   return false;
 }
 
 void ResponseHeaderEditor::add_to_vary(std::string_view names) {
+  if (is_over_budget()) return;
   http::for_each_list_member(names, [this](std::string_view name) {
     if (vary_.empty())
       vary_.append(name);
     else if (!http::list_contains(vary_, name))
       vary_.append(", ").append(name);
-    return true;
+    return spend_work(4 * vary_.size(), "listing headers for Vary");
   });
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/rules/work_limits.h"
 #include "lib/http/url/query_and_cookies.h"
 
 namespace meridian::config {
@@ -20,6 +21,7 @@ bool renews_request_cookie(std::string_view set_cookie, std::string_view name,
   bool has_same = false;
   bool has_other = false;
   http::for_each_cookie(request, [&](std::string_view each, std::string_view, std::string_view whole) {
+    spend_work(16 + whole.size(), "testing conditions");
     if (each == name) (whole == pair ? has_same : has_other) = true;
   });
   return has_same && !has_other;
@@ -53,10 +55,11 @@ bool ResponseCondition::any_key_is(bool wanted, int status, const http::FieldLis
     return (status >= range.first && status <= range.last) || (status == 206 && range.first == 200);
   };
   const auto has_header = [&](const HeaderTest& test) {
+    if (!spend_work(16 * (1 + response.size() + request.size()), "testing conditions")) return false;
     const http::Field* const other =
         test.request_header.empty() ? nullptr : request.find(test.request_header);
     return std::any_of(response.begin(), response.end(), [&](const http::Field& field) {
-      if (!http::equals_ignoring_case(field.name, test.name)) return false;
+      if (!http::equals_ignoring_case(field.name, test.name) || is_over_budget()) return false;
       if (!test.request_cookie.empty())
         return renews_request_cookie(field.value, test.request_cookie, request);
       return test.request_header.empty() ? test.value.matches(field.value)
@@ -90,6 +93,8 @@ ResponseRuleList::ResponseRuleList(const SiteConfig& site, const CapturePatterns
 ResponseRuleList::StorageEffect ResponseRuleList::storage_effect(const http::ResponseHead& response,
                                                                  const http::FieldList& request) const {
   StorageEffect effect;
+  WorkBudget budget(kRequestWork);
+  const WorkBudget::Scope scope(&budget);
   for (const Rule& rule : rules_) {
     if ((rule.config.may_store && rule.config.ttl_s == 0) ||
         !rule.matches(response.status, response.fields, request))
@@ -97,7 +102,7 @@ ResponseRuleList::StorageEffect ResponseRuleList::storage_effect(const http::Res
     effect.may_store = effect.may_store && rule.config.may_store;
     if (rule.config.ttl_s != 0) effect.lifetime_s = rule.config.ttl_s;
   }
-  return effect;
+  return budget.is_exceeded() ? StorageEffect{.may_store = false} : effect;
 }
 
 ResponseRuleList::DeliveryEffect ResponseRuleList::delivery_effect(int status,
@@ -116,7 +121,7 @@ ResponseRuleList::DeliveryEffect ResponseRuleList::delivery_effect(int status,
     effect.uses_error_page = effect.uses_error_page || is_dependent;
   }
   effect.uses_error_page = effect.uses_error_page && effect.status >= 400;
-  return effect;
+  return is_over_budget_at("`on_response`") ? DeliveryEffect{.status = status} : effect;
 }
 
 }  // namespace meridian::config

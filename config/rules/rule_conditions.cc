@@ -8,6 +8,7 @@
 #include "config/rules/query_match.h"
 #include "config/schema/site_overrides.h"
 #include "config/schema/values.h"
+#include "lib/base/work_budget.h"
 #include "lib/http/text/chars.h"
 #include "lib/http/text/pattern.h"
 #include "lib/http/url/path_interpretations.h"
@@ -31,12 +32,13 @@ bool has_continent(const std::vector<std::string>& wanted, std::string_view cont
 
 template <class List>
 bool has_entry(const List& list, const typename List::value_type& entry) {
-  return std::find(list.begin(), list.end(), entry) != list.end();
+  return spend_work(list.size(), "testing conditions") &&
+         std::find(list.begin(), list.end(), entry) != list.end();
 }
 
 template <class List, class Fits>
 bool has_any(const List& list, const Fits& fits) {
-  return std::any_of(list.begin(), list.end(), fits);
+  return spend_work(16 * list.size(), "testing conditions") && std::any_of(list.begin(), list.end(), fits);
 }
 
 // Returns true if the condition tests an attribute outside the cache key. Scheme and host are always in the
@@ -89,6 +91,7 @@ bool RuleCondition::has_path(const RuleMatchInput& subject) const {
   const bool has_it = paths_->as_written.matches(subject.path());
   if (effect_ == GuardEffect::kNone || has_it == (effect_ == GuardEffect::kApplies)) return has_it;
   const std::string_view target = subject.head().path;
+  if (!spend_work(32 * target.size(), "testing conditions")) return false;
   http::UrlPathInterpretations readings;
   if (!readings.compute_for_path(target.substr(0, target.find('?')))) return effect_ == GuardEffect::kApplies;
   const auto matches = [this](std::string_view reading) { return paths_->normalized.matches(reading); };
@@ -122,7 +125,8 @@ bool RuleCondition::has_cookie(const http::FieldList& fields) const {
                }));
   };
   for (const http::Field& field : fields) {
-    if (field.id == http::FieldId::kCookie) http::for_each_name_value_pair(field.value, ';', look);
+    if (field.id == http::FieldId::kCookie && spend_work(4 * field.value.size(), "testing conditions"))
+      http::for_each_name_value_pair(field.value, ';', look);
   }
   return is_found;
 }

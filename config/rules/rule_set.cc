@@ -4,6 +4,7 @@
 #include <array>
 
 #include "config/fleet/flattening.h"
+#include "config/rules/work_limits.h"
 #include "config/schema/site_overrides.h"
 #include "lib/base/hash.h"
 #include "lib/http/h1/http1.h"
@@ -161,7 +162,8 @@ std::uint64_t RuleSet::register_vary_names(const RuleConfig& rule) {
     while (i < std::min(vary_names_.size(), kLast) && !http::equals_ignoring_case(vary_names_[i], name)) ++i;
     if (i == vary_names_.size())
       vary_names_.emplace_back(name);
-    else if (!http::list_contains(vary_names_[i], name))
+    else if (spend_work(4 * vary_names_[i].size(), "listing headers for Vary") &&
+             !http::list_contains(vary_names_[i], name))
       vary_names_[i].append(", ").append(name);
     mask |= std::uint64_t{1} << i;
   };
@@ -201,19 +203,22 @@ void RuleSet::match_with_predicate(std::string_view path, const Applies& applies
   match.is_selective = match.changes_query = false;
   match.vary_mask = 0;
   paths_.find(path, match.rules);
-  if (match.rules.empty()) return;
+  if (is_over_budget_at("the `path` of the rules") || match.rules.empty()) return;
   const auto leaves = [&](std::uint32_t rule) {
     const RuleTraits& traits = traits_[rule];
     match.is_selective |= traits.is_selective;
     match.changes_query |= traits.changes_query;
     if (!traits.is_conditional) return false;
     match.vary_mask |= traits.vary_mask;
-    return !applies(rule);
+    if (!spend_work(64, "testing conditions")) return true;
+    const bool holds = applies(rule);
+    return is_over_budget() ? is_over_budget_at("rules[" + std::to_string(rule) + "]") : !holds;
   };
   if (match.rules.size() == 1) {
     if (leaves(match.rules[0])) match.rules.clear();
     return;
   }
+  if (!spend_work(64 * match.rules.size(), "matching patterns")) return;
   std::sort(match.rules.begin(), match.rules.end());
   match.rules.erase(std::unique(match.rules.begin(), match.rules.end()), match.rules.end());
   std::erase_if(match.rules, leaves);
@@ -359,7 +364,10 @@ RuleSet::ClientCertRequirement RuleSet::client_cert_requirement(std::span<const 
 std::vector<const RuleConfig*> RuleSet::query_normalization_rules(std::string_view path) const {
   if (cache_key_digest_.empty()) return {};
   std::vector<std::uint32_t> found;
-  paths_.find(path, found);
+  // A purge has no budget of its own. No response is stored for a path that exceeds that of a request.
+  WorkBudget budget(kRequestWork);
+  budget.run([&] { paths_.find(path, found); });
+  spend_work(budget.spent(), "matching patterns");
   std::sort(found.begin(), found.end());
   found.erase(std::unique(found.begin(), found.end()), found.end());
   std::vector<const RuleConfig*> rules;

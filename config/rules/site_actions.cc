@@ -34,6 +34,7 @@ class CaptureFinder {
   template <class Sets>
   CapturePatterns of_last(const Sets& sets) {
     for (std::size_t i = rules_.size(); i-- > 0;) {
+      if (!spend_work(16, "applying rules")) break;
       if (!sets(*rules_[i]->settings)) continue;
       const auto [known, is_new] = patterns_.try_emplace(i);
       if (is_new) known->second = make_capture_patterns(rules_[i]->paths);
@@ -74,7 +75,7 @@ HeaderValues::Value with_hsts(const SiteConfig& site) {
 FixedResponse make_fixed_response(RespondConfig respond, const CapturePatterns& patterns) {
   FixedResponse made;
   made.status = static_cast<int>(respond.status);
-  made.body = ValueTemplate(respond.body, place_of_body(respond), patterns);
+  made.body = ValueTemplate(respond.body, TemplatePlace::kOpaque, patterns);
   if (!respond.body.empty() && find_configured_header(respond.headers, "Content-Type") == nullptr)
     respond.headers.push_back({"Content-Type", "text/plain; charset=utf-8"});
   made.headers = HeaderEdits(respond.headers, HeaderEdits::Direction::kResponse,
@@ -84,6 +85,7 @@ FixedResponse make_fixed_response(RespondConfig respond, const CapturePatterns& 
 
 void add_header_names(const std::vector<std::string>& names, std::vector<std::string>& to) {
   for (const std::string& name : names) {
+    if (!spend_work(16 * to.size(), "listing headers for Vary")) return;
     const auto is_it = [&](const std::string& each) { return http::equals_ignoring_case(each, name); };
     if (http::field_id(name) != http::FieldId::kHost && std::ranges::none_of(to, is_it)) to.push_back(name);
   }
@@ -131,15 +133,6 @@ void describe_variants(const SiteConfig& site, SiteActions& to) {
 
 }  // namespace
 
-TemplatePlace place_of_body(const RespondConfig& respond) {
-  const HeaderValue* const header = find_configured_header(respond.headers, "Content-Type");
-  std::string type = header == nullptr ? "" : header->value.substr(0, header->value.find(';'));
-  std::ranges::transform(type, type.begin(), http::to_lower);
-  const auto has = [&](std::string_view part) { return type.find(part) != std::string::npos; };
-  if (has("html") || has("xml")) return TemplatePlace::kMarkup;
-  return has("json") || has("javascript") ? TemplatePlace::kJson : TemplatePlace::kText;
-}
-
 SiteActions make_site_actions(const SiteConfig& site, std::span<const RuleConfig* const> rules) {
   using Direction = HeaderEdits::Direction;
   CaptureFinder captures(rules);
@@ -166,6 +159,14 @@ SiteActions make_site_actions(const SiteConfig& site, std::span<const RuleConfig
     made.response_placeholders |= rule.headers.placeholders();
   made.vary = names_for_vary(site, made);
   describe_variants(site, made);
+  for (const auto* const names : {&site.cache.cookies.personal, &site.cache.cookies.ignore,
+                                  &site.cache.key_cookies, &site.cache.key_headers, &site.upgrades}) {
+    for (const std::string& name : *names) made.name_list_work += 8 + name.size() / 2;
+  }
+  for (const HeaderValue& header : site.request_headers) made.name_list_work += 4 + header.name.size() / 8;
+  spend_work(
+      8 * site.cache.key_cookies.size() * (site.cache.key_cookies.size() + site.cache.cookies.ignore.size()),
+      "applying rules");
   return made;
 }
 

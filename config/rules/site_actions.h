@@ -10,6 +10,7 @@
 #include "config/rules/response_rule_list.h"
 #include "config/rules/target_rewrite.h"
 #include "config/schema/edge_config.h"
+#include "lib/base/work_budget.h"
 #include "lib/http/url/target_uri.h"
 
 namespace meridian::config {
@@ -18,13 +19,11 @@ namespace meridian::config {
 struct FixedResponse {
   int status = 200;
   HeaderEdits headers;
-  ValueTemplate body;
+  ValueTemplate body;  // expand it for place_of_body()
 
   bool is_redirect() const { return status / 100 == 3; }
   PlaceholderSet placeholders() const { return headers.placeholders() | body.placeholders(); }
 };
-// Returns the place of the values in a fixed response's body, according to its Content-Type.
-TemplatePlace place_of_body(const RespondConfig& respond);
 
 // The parsed templates and edits of a site, with one request's rules applied. The edge and `meridian explain`
 // both act by this structure.
@@ -47,6 +46,8 @@ struct SiteActions {
   // The request headers that these settings add to Vary.
   std::vector<std::string> vary;
   PlaceholderSet response_placeholders = 0;  // those of all edits of response headers
+  // The cost, for each byte, of comparing a request's cookies and header names with the site's lists.
+  std::uint64_t name_list_work = 0;
 
   bool edits_responses() const {
     return !https_response_headers.empty() || cors || !vary.empty() || on_response.changes_delivery();
@@ -55,6 +56,17 @@ struct SiteActions {
 
 // `site` is the result of applying `rules`, which supply the captures of the settings that they set.
 SiteActions make_site_actions(const SiteConfig& site, std::span<const RuleConfig* const> rules);
+
+// Pays in advance for the comparisons in the cache and the fetch, which have no budget. Short lists are free.
+inline bool spend_on_name_lists(const SiteActions& actions, const http::FieldList& fields) {
+  if (actions.name_list_work < 256) return true;
+  std::uint64_t bytes = actions.request_headers.edits().size();
+  for (const http::Field& field : fields) {
+    const bool is_list = field.id == http::FieldId::kCookie || field.id == http::FieldId::kUpgrade;
+    bytes += field.name.size() + (is_list ? field.value.size() : 0);
+  }
+  return spend_work(actions.name_list_work * bytes, "comparing the names of cookies and headers");
+}
 
 // Appends the lines of SiteActions::keyed_headers. Returns false if the rewritten target is not acceptable.
 [[nodiscard]] bool append_keyed_header_lines(const SiteActions& actions, const TemplateInput& input,

@@ -4,6 +4,7 @@
 
 #include "config/schema/values.h"
 #include "config/yaml/short_forms.h"
+#include "lib/base/work_budget.h"
 #include "lib/http/text/chars.h"
 #include "lib/http/url/location.h"
 #include "lib/http/url/path_interpretations.h"
@@ -44,6 +45,7 @@ std::optional<std::string> TargetRewrite::apply(const TemplateInput& input,
     target.append(input.query());
   } else {
     target_.append_to(input, target);
+    if (is_over_budget_at("`rewrite`")) return std::nullopt;
     if (target.empty() || target.front() == '?') target.insert(0, "/");
     if (target.find('?') == target.size() - 1) target.pop_back();
   }

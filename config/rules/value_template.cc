@@ -4,8 +4,7 @@
 #include <utility>
 
 #include "config/load/diagnostics.h"
-#include "lib/base/json_string.h"
-#include "lib/base/markup.h"
+#include "config/rules/work_limits.h"
 #include "lib/http/text/chars.h"
 #include "lib/http/url/percent_decoding.h"
 #include "lib/http/url/query_and_cookies.h"
@@ -96,34 +95,6 @@ std::size_t find_next_filter(std::string_view text) {
   return std::min(at, text.size());
 }
 
-// Percent-encodes every byte except unreserved characters and those in `kept`.
-void append_url_encoded(std::string_view text, std::string_view kept, std::string& to) {
-  constexpr std::string_view kHex = "0123456789ABCDEF";
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (is_word_character(c) || c == '-' || c == '.' || c == '~' || kept.find(c) != std::string_view::npos)
-      to += c;
-    else
-      to.append(1, '%').append(1, kHex[byte >> 4U]).append(1, kHex[byte & 15U]);
-  }
-}
-
-// Appends a query, as further parameters if the URL has a query already.
-void append_query_to_url(std::string_view query, bool has_query, std::string& to) {
-  if (query.starts_with('?')) query.remove_prefix(1);
-  if (has_query && query.empty()) return;
-  if (!has_query)
-    to += '?';
-  else if (!to.ends_with('?') && !to.ends_with('&'))
-    to += '&';
-  for (const char& c : query) {
-    if (http::is_target_char(c))
-      to += c;
-    else
-      append_url_encoded({&c, 1}, {}, to);
-  }
-}
-
 std::string_view first_header_in_lines(std::string_view lines, std::string_view name) {
   while (!lines.empty()) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
@@ -174,12 +145,14 @@ std::string_view TemplateInput::capture(const CapturePatterns& patterns, std::si
 ValueTemplate::ValueTemplate(std::string_view text, TemplatePlace place, CapturePatterns patterns,
                              std::vector<std::string>* problems)
     : patterns_(std::move(patterns)), place_(place) {
+  constexpr const char* kParsing = "parsing templates";
   while (!text.empty()) {
     const std::size_t open = std::min(text.find('{'), text.size());
     add_literal(text.substr(0, open));
     text.remove_prefix(open);
-    if (text.empty()) break;
+    if (!spend_work(8 * open, kParsing) || text.empty()) break;
     const std::size_t close = find_closing_brace(text, 0);
+    if (!spend_work(2000, kParsing)) break;
     const std::string_view inner = close == std::string_view::npos ? "" : text.substr(1, close - 1);
     std::size_t consumed = 1;
     if (inner.size() > 2 && inner.starts_with('{') && inner.ends_with('}') &&
@@ -191,11 +164,9 @@ ValueTemplate::ValueTemplate(std::string_view text, TemplatePlace place, Capture
       Part part;
       if (const std::string problem = parse_placeholder(inner, part); problem.empty()) {
         placeholders_ |= part.source;
-        for (const Part& earlier : parts_)
-          part.is_quoted ^=
-              earlier.source == kNoPlaceholder && std::ranges::count(earlier.text, '"') % 2 != 0;
         parts_.push_back(std::move(part));
       } else {
+        spend_work(50'000, kParsing);
         // The loader reports a "${NAME}" that it has not replaced.
         const bool is_variable = !parts_.empty() && parts_.back().text.ends_with('$');
         add_literal(text.substr(0, consumed));
@@ -215,6 +186,19 @@ ValueTemplate ValueTemplate::literal(std::string_view text) {
   ValueTemplate made;
   made.add_literal(text);
   return made;
+}
+
+void ValueTemplate::mark_copies_of_header(std::string_view name) {
+  for (Part& part : parts_) {
+    // The body is escaped for whichever type a sole placeholder names.
+    const bool is_whole = parts_.size() == 1 && place_ != TemplatePlace::kCookie;
+    const bool is_header = part.source == kHeaderPlaceholder || part.source == kResponsePlaceholder;
+    part.is_header_copy =
+        is_header ? is_whole || http::equals_ignoring_case(part.text, name) ||
+                        (http::equals_ignoring_case(part.text, "Access-Control-Request-Headers") &&
+                         place_ == TemplatePlace::kList)
+                  : is_whole && http::equals_ignoring_case(name, "Content-Type");
+  }
 }
 
 void ValueTemplate::add_literal(std::string_view text) {
@@ -239,7 +223,9 @@ std::string ValueTemplate::parse_placeholder(std::string_view text, Part& to) co
     to.source = kCapturePlaceholder;
     to.capture = static_cast<std::size_t>(name[0] - '1');
     std::size_t count = patterns_ ? SIZE_MAX : 0;
-    for (std::size_t i = 0; patterns_ && i < patterns_->size(); ++i)
+    for (std::size_t i = 0; patterns_ && i < patterns_->size() &&
+                            spend_work(16 + (*patterns_)[i].text().size(), "parsing templates");
+         ++i)
       count = std::min(count, (*patterns_)[i].capture_count());
     if (to.capture >= count) return ", but `path` has only " + std::to_string(count) + " \"*\" or groups";
   }
@@ -258,6 +244,10 @@ std::string ValueTemplate::parse_placeholder(std::string_view text, Part& to) co
     if (std::string problem = parse_filter(text.substr(0, end), to.filters.emplace_back()); !problem.empty())
       return problem;
     text.remove_prefix(end);
+    if (!spend_work(1000, "parsing templates") || !to.filters.back().regex) continue;
+    std::string& replacement = to.replacements.emplace_back(to.filters.back().text);
+    for (std::size_t at = 0; (at = replacement.find("\\\\", at)) != std::string::npos; ++at)
+      replacement.erase(at, 1);
   }
   return {};
 }
@@ -305,7 +295,8 @@ std::string_view ValueTemplate::literal_prefix() const {
 std::string_view ValueTemplate::value_of(const Part& part, const TemplateInput& input,
                                          std::string& buffer) const {
   std::optional<std::string_view> found;
-  const auto keep_first = [&](std::string_view name, std::string_view value, std::string_view) {
+  const auto keep_first = [&](std::string_view name, std::string_view value, std::string_view whole) {
+    spend_work(16 + whole.size(), "expanding a template");
     if (!found && name == part.text) found = value;
   };
   switch (part.source) {
@@ -331,8 +322,10 @@ std::string_view ValueTemplate::value_of(const Part& part, const TemplateInput& 
       buffer = std::to_string(input.wall_ms);
       return buffer.size() > 3 ? buffer.insert(buffer.size() - 3, ".") : buffer;
     case kHeaderPlaceholder:
+      spend_work(8 * input.request->fields.size(), "expanding a template");
       return input.request->fields.combined_value(part.text, buffer);
     case kResponsePlaceholder:
+      spend_work(2 * input.response_headers.size(), "expanding a template");
       return first_header_in_lines(input.response_headers, part.text);
     case kCookiePlaceholder:
       http::for_each_cookie(input.request->fields, keep_first);
@@ -346,95 +339,84 @@ std::string_view ValueTemplate::value_of(const Part& part, const TemplateInput& 
   return part.text;
 }
 
-// `begin` is the offset in `to` at which the URL starts.
-void ValueTemplate::append_to_url(std::size_t index, std::string_view value, std::size_t begin,
-                                  std::string& to) const {
-  constexpr std::string_view kOfPath = "/%!$&'()*+,;=:@";
-  const bool is_in_query = to.find('?', begin) != std::string::npos;
+TemplateValue::Kind ValueTemplate::kind_of_part(std::size_t index) const {
+  using enum TemplateValue::Kind;
   switch (parts_[index].source) {
     case kSchemePlaceholder:
     case kHostPlaceholder:
-      return append_url_encoded(value, ":[]", to);
+      return kHost;
     case kPathPlaceholder:
-      return append_url_encoded(value, is_in_query ? "/" : kOfPath, to);
+      return kPath;
     case kCapturePlaceholder:
-      return append_url_encoded(value, is_in_query ? "/%:@," : kOfPath, to);
+      return kCapture;
     case kQueryPlaceholder:
-      // In "?next={path}{query}", the query belongs to the parameter's value.
-      if (is_in_query && index > 0 && parts_[index - 1].source == kPathPlaceholder)
-        return append_url_encoded(value, {}, to);
-      if (!value.empty()) append_query_to_url(value, is_in_query, to);
-      return;
+      return index > 0 && parts_[index - 1].source == kPathPlaceholder ? kQueryOfPath : kQuery;
+    case kCookiePlaceholder:
+      return kCookie;
     case kResponsePlaceholder:
-      if (to.size() == begin) return append_url_encoded(value, "/%!$&'()*+,;=:@?#[]", to);
-      [[fallthrough]];
+      return kResponse;
     default:
-      return append_url_encoded(value, {}, to);
+      return kText;
   }
 }
 
-void ValueTemplate::append_to_header(const Part& part, std::string_view value, std::string& to) const {
-  const bool is_cookie_value = place_ == TemplatePlace::kCookie &&
-                               !http::equals_ignoring_case(part.text, "Cookie") &&
-                               !http::equals_ignoring_case(part.text, "Set-Cookie");
-  if (!is_cookie_value && !part.is_quoted && std::ranges::all_of(value, http::is_value_char)) {
-    to.append(value);
+// Returns true if the result comes from `default`, and so has no text of the request.
+bool ValueTemplate::apply_filters(const Part& part, std::string& value) {
+  bool is_default = false;
+  for (const Filter& filter : part.filters) {
+    if (!spend_work(32 + 4 * value.size(), "applying filters")) break;
+    if (filter.regex) filter.regex->replace_all(filter.text, value);
+    if (filter.kind == Filter::Kind::kDefault && value.empty()) value = filter.text, is_default = true;
+    if (filter.kind == Filter::Kind::kLower) std::ranges::transform(value, value.begin(), http::to_lower);
+  }
+  return is_default;
+}
+
+void ValueTemplate::append_to(const TemplateInput& input, TemplatePlace place, std::string& to) const {
+  constexpr const char* kExpanding = "expanding a template";
+  if (placeholders_ == 0) {
+    if (spend_work(literal_prefix().size(), kExpanding)) to.append(literal_prefix());
     return;
   }
-  for (const char& c : value) {
-    const bool ends_quote = c == '"' || c == '\\';
-    if (!http::is_value_char(c) || (is_cookie_value && (ends_quote || c == ';')))
-      append_url_encoded({&c, 1}, {}, to);
-    else
-      to.append(part.is_quoted && ends_quote ? "\\" : "") += c;
-  }
-}
-
-void ValueTemplate::append_to(const TemplateInput& input, std::string& to) const {
+  // No expansion is unbounded, even if its caller has no budget.
+  if (WorkBudget::current() == nullptr)
+    return WorkBudget(kRequestWork).run([&] { append_to(input, place, to); });
   const std::size_t begin = to.size();
-  for (std::size_t i = 0; i < parts_.size(); ++i) {
+  ValueEscaper escaper(place, to);
+  for (std::size_t i = 0; i < parts_.size() && spend_work(16 * parts_[i].text.size(), kExpanding); ++i) {
     const Part& part = parts_[i];
     if (part.source == kNoPlaceholder) {
       to.append(part.text);
       continue;
     }
     std::string buffer;
-    std::string_view value = value_of(part, input, buffer);
+    TemplateValue value{value_of(part, input, buffer), kind_of_part(i), part.is_header_copy,
+                        part.replacements};
     if (!part.filters.empty()) {
-      buffer = std::string(value);
-      for (const Filter& filter : part.filters) {
-        if (filter.regex) filter.regex->replace_all(filter.text, buffer);
-        if (filter.kind == Filter::Kind::kDefault && buffer.empty()) buffer = filter.text;
-        if (filter.kind == Filter::Kind::kLower)
-          std::ranges::transform(buffer, buffer.begin(), http::to_lower);
-      }
-      value = buffer;
+      buffer = std::string(value.text);
+      // The author's text keeps its separators, as that of the origin does.
+      if (apply_filters(part, buffer) && is_header_place(place)) value.kind = TemplateValue::Kind::kResponse;
+      value.text = buffer;
     }
-    if (place_ == TemplatePlace::kUrl) {
-      append_to_url(i, value, begin, to);
-    } else if (place_ == TemplatePlace::kHeader || place_ == TemplatePlace::kCookie) {
-      append_to_header(part, value, to);
-    } else if (place_ == TemplatePlace::kJson) {
-      std::string quoted;
-      append_json_quoted(value, quoted);
-      to.append(quoted, 1, quoted.size() - 2);
-    } else {
-      to.append(place_ == TemplatePlace::kMarkup ? escape_markup(value) : std::string(value));
-    }
+    escaper.append(value);
   }
+  if (is_over_budget()) return to.resize(begin);
+  if (!is_url_place(place)) return;
   // A capture at the start is a path, and cannot supply a scheme.
-  if (place_ == TemplatePlace::kUrl && !parts_.empty() && parts_[0].source == kCapturePlaceholder &&
-      to.compare(begin, 1, "/") != 0)
-    to.insert(begin, "/");
+  if (parts_[0].source == kCapturePlaceholder && to.compare(begin, 1, "/") != 0) to.insert(begin, "/");
   // A leading "//" would name another host, chosen by the author of the link.
-  if (place_ == TemplatePlace::kUrl && !literal_prefix().starts_with("//") &&
-      (parts_.empty() || parts_[0].source != kResponsePlaceholder) && to.compare(begin, 2, "//") == 0)
+  const PlaceholderSet whole_urls =
+      place == TemplatePlace::kUrl
+          ? PlaceholderSet{kResponsePlaceholder}
+          : PlaceholderSet{kResponsePlaceholder} | kHeaderPlaceholder | kParameterPlaceholder;
+  if (!literal_prefix().starts_with("//") && (parts_[0].source & whole_urls) == 0 &&
+      to.compare(begin, 2, "//") == 0)
     to.erase(begin, std::min(to.find_first_not_of('/', begin), to.size()) - begin - 1);
 }
 
-std::string ValueTemplate::expand(const TemplateInput& input) const {
+std::string ValueTemplate::expand(const TemplateInput& input, TemplatePlace place) const {
   std::string text;
-  append_to(input, text);
+  append_to(input, place, text);
   return text;
 }
 

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "config/rules/value_escaper.h"
 #include "lib/http/message.h"
 #include "lib/http/text/regex.h"
 #include "lib/http/url/target_uri.h"
@@ -75,10 +76,7 @@ class TemplateInput {
   mutable std::vector<std::string_view> captures_;
 };
 
-// The place where a template's result lands, which determines how values are encoded.
-enum class TemplatePlace : std::uint8_t { kUrl, kHeader, kCookie, kText, kMarkup, kJson };
-
-// A parsed template. Immutable.
+// A parsed template. Parsing and expanding spend from the current WorkBudget.
 class ValueTemplate {
  public:
   ValueTemplate() = default;
@@ -86,6 +84,8 @@ class ValueTemplate {
   ValueTemplate(std::string_view text, TemplatePlace place, CapturePatterns patterns,
                 std::vector<std::string>* problems = nullptr);
   static ValueTemplate literal(std::string_view text);
+  // Lets placeholders that copy a whole header into the header `name` keep their separators.
+  void mark_copies_of_header(std::string_view name);
 
   bool empty() const { return parts_.empty(); }
   PlaceholderSet placeholders() const { return placeholders_; }
@@ -95,8 +95,10 @@ class ValueTemplate {
   // Returns the text before the first placeholder.
   std::string_view literal_prefix() const;
 
-  void append_to(const TemplateInput& input, std::string& to) const;
-  std::string expand(const TemplateInput& input) const;
+  void append_to(const TemplateInput& input, std::string& to) const { append_to(input, place_, to); }
+  std::string expand(const TemplateInput& input) const { return expand(input, place_); }
+  // For a body, whose place is known only when the response's headers are final.
+  std::string expand(const TemplateInput& input, TemplatePlace place) const;
 
  private:
   struct Filter {
@@ -109,7 +111,8 @@ class ValueTemplate {
     std::string text = {};  // literal text, or the name of a cookie, header or parameter
     std::size_t capture = 0;
     std::vector<Filter> filters = {};
-    bool is_quoted = false;  // true after an odd number of double quotes in the template
+    std::vector<std::string> replacements = {};  // see TemplateValue
+    bool is_header_copy = false;
   };
 
   // Each returns a sentence about the problem, or "" on success.
@@ -117,9 +120,9 @@ class ValueTemplate {
   static std::string parse_filter(std::string_view text, Filter& to);
   void add_literal(std::string_view text);
   std::string_view value_of(const Part& part, const TemplateInput& input, std::string& buffer) const;
-  void append_to_url(std::size_t index, std::string_view value, std::size_t begin, std::string& to) const;
-
-  void append_to_header(const Part& part, std::string_view value, std::string& to) const;
+  static bool apply_filters(const Part& part, std::string& value);
+  TemplateValue::Kind kind_of_part(std::size_t index) const;
+  void append_to(const TemplateInput& input, TemplatePlace place, std::string& to) const;
 
   std::vector<Part> parts_;
   CapturePatterns patterns_;

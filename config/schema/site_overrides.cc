@@ -126,7 +126,9 @@ void cancel_replaced_actions(const SiteOverrides& settings, SiteConfig& to) {
 }  // namespace
 
 FlatConfig flatten_site_settings(const SiteOverrides& settings, std::set<std::string>* implied) {
-  FlatConfig values = flatten_config(settings.values, implied);
+  FlatConfig values;
+  FlatteningVisitor visitor("", values, implied, &settings.keys);
+  visit(visitor, const_cast<SiteConfig&>(settings.values));  // the visitor only reads
   std::erase_if(values, [&](const auto& each) {
     const std::string_view key = std::string_view(each.first).substr(0, each.first.find('['));
     return std::none_of(settings.keys.begin(), settings.keys.end(), [&](const std::string& set) {

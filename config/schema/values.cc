@@ -226,8 +226,7 @@ std::optional<std::string> parse_list_item(Texts, std::string_view text) {
   return text.empty() || has_control_characters(text) ? std::nullopt : std::optional(std::string(text));
 }
 std::optional<std::string> parse_list_item(PathPatterns, std::string_view text) {
-  if (http::is_regex_pattern(text))
-    return http::Regex::from_pattern(text) ? parse(Text{}, text) : std::nullopt;
+  if (http::is_regex_pattern(text)) return parse(Text{}, text);  // check_rules() compiles it
   const bool is_path = text.starts_with('/');
   if (!is_path && !text.starts_with('*')) return std::nullopt;
   if (text.find('?') != std::string_view::npos) return std::nullopt;

@@ -355,10 +355,7 @@ std::string lint_path_pattern(std::string_view pattern, PathPatternPurpose purpo
 
 std::string suggest_path_pattern_fix(std::string_view pattern, PathPatternPurpose purpose) {
   pattern = http::trim(pattern);
-  if (http::is_regex_pattern(pattern)) {
-    const Result<http::Regex> regex = http::Regex::from_pattern(pattern);
-    return regex ? "" : "the regular expression is not valid: " + regex.error().context;
-  }
+  if (http::is_regex_pattern(pattern)) return {};
   std::string remedy = write_paths_or(translate_invalid_path(pattern, purpose), purpose, "");
   if (remedy.empty()) return has_regex_operator(pattern) ? "a regular expression needs `~` in front" : "";
   if (purpose != PathPatternPurpose::kAccessControl && contains_any(pattern, {"(?i)"}))

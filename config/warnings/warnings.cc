@@ -6,6 +6,7 @@
 #include "config/check/check_parts.h"
 #include "config/schema/site_overrides.h"
 #include "config/warnings/pattern_advice.h"
+#include "lib/base/work_budget.h"
 #include "lib/http/message.h"
 
 namespace meridian::config {
@@ -15,6 +16,7 @@ template <class Advise>
 void warn_of_each(const std::vector<std::string>& patterns, const std::string& path, const Advise& advise,
                   Diagnostics& problems) {
   for (std::size_t i = 0; i < patterns.size(); ++i) {
+    if (!spend_work(1000 + 100 * patterns[i].size(), "checking patterns")) return;
     const std::string advice = advise(patterns[i]);
     if (!advice.empty()) problems.add_error(config_path_with_index(path, i), advice);
   }
@@ -133,7 +135,7 @@ Warnings collect_rule_warnings(const std::vector<SiteConfig>& sites, Diagnostics
       warn_of_settings(sites[i], path, places);
       warn_of_derived_paths(sites[i], path, places);
       warn_of_forward_auth(sites[i], path, places);
-      for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
+      for (std::size_t j = 0; j < sites[i].rules.size() && !is_over_budget(); ++j)
         warn_of_rule(sites[i], sites[i].rules[j], config_path_with_index(path + ".rules", j), places);
       return true;
     });

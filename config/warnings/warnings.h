@@ -19,6 +19,9 @@ using Warnings = std::vector<std::string>;
 [[nodiscard]] Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string& name,
                                                      Warnings& warnings);
 
+// Like parse_fleet_config(), with the work budgets of a document that has not been accepted yet.
+[[nodiscard]] Result<FleetConfig> parse_new_fleet_config(std::string_view text, const std::string& name);
+
 // Overload of build_effective_edge_config() that also sets `warnings` (may be nullptr) to the fleet
 // configuration's warnings if the result is valid.
 [[nodiscard]] Result<EdgeConfig> build_effective_edge_config(const EdgeConfig& local,

@@ -68,6 +68,7 @@ class RouteHandlers {
   LogRoutes log_;
   PurgeRoutes purges_;
   TokenRoutes tokens_;
+  std::unique_ptr<BlockingThread> plan_thread_;
   ConfigRoutes config_;
   BackupRoutes backup_;
   RouteHandler* const edges_;

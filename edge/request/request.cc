@@ -105,15 +105,21 @@ constexpr Request::StepFunction Request::handler_for_step(Step step) {
     case Step::kSite:
       return [](Request& self) { return self.choose_site(); };
     case Step::kRules:
-      return [](Request& self) { return self.rules_.apply_matching_rules(); };
+      return [](Request& self) {
+        return self.within_budget([&] { return self.rules_.apply_matching_rules(); });
+      };
     case Step::kAccess:
-      return [](Request& self) { return self.check_access(); };
+      return [](Request& self) { return self.within_budget([&] { return self.check_access(); }); };
     case Step::kRequire:
-      return [](Request& self) { return self.access_.check_access_requirements(); };
+      return [](Request& self) {
+        return self.within_budget([&] { return self.access_.check_access_requirements(); });
+      };
     case Step::kAdmit:
-      return [](Request& self) { return self.admit_and_check_cache_bypass(); };
+      return [](Request& self) {
+        return self.within_budget([&] { return self.admit_and_check_cache_bypass(); });
+      };
     case Step::kKey:
-      return [](Request& self) { return self.make_cache_key(); };
+      return [](Request& self) { return self.within_budget([&] { return self.make_cache_key(); }); };
     case Step::kLookup:
       return [](Request& self) { return self.cache_.look_up_in_cache(); };
     case Step::kColdLookup:
@@ -309,6 +315,8 @@ Step Request::check_access() {
 
 Step Request::admit_and_check_cache_bypass() {
   const config::SiteConfig& config = request_state_.site->config;
+  if (!config::spend_on_name_lists(request_state_.site->actions, request_state_.head().fields))
+    return Step::kRefuse;
   if (!limits_.admit_under_token_claim_limits()) return Step::kRefuse;
   // Only requests with these headers can be changed before they miss; fetch() checks all others.
   constexpr http::FieldIdSet kEditedForCompression = {http::FieldId::kRange, http::FieldId::kCacheControl};

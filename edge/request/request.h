@@ -62,6 +62,14 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   [[gnu::cold]] void abort_invalid_transition(Step to);
   using StepFunction = Step (*)(Request&);
   static constexpr StepFunction handler_for_step(Step step);
+  // Runs a step that matches patterns. Its decision is void if the budget is exceeded, so all guards fail
+  // closed. ResponseSender replaces a response that the step sends itself.
+  template <class Run>
+  Step within_budget(const Run& run) {
+    const Step next = request_state_.work.run(run);
+    if (!request_state_.work.is_exceeded() || next == Step::kFinish || next == Step::kWait) return next;
+    return rejection_.reject(400, config::request_budget_error(request_state_.work));
+  }
 
   Step choose_site();
   Step wait_for_missing_purges();

@@ -61,6 +61,7 @@ bool RequestState::has_no_store() const {
 void RequestState::reset() {
   ClientRequestState::reset();
   RequestRoutingState::reset();
+  work.reset();
 }
 
 }  // namespace meridian::edge

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "config/rules/work_limits.h"
 #include "edge/fill/hints/cacheability_predictor.h"
 #include "edge/sites/site_view.h"
 #include "edge/tiers/object.h"
@@ -122,6 +123,9 @@ class RequestRoutingState {
 // The properties of a request that the steps up to Step::kKey determine. Later steps have only const access.
 class RequestState : public ClientRequestState, public RequestRoutingState {
  public:
+  // Pays for the admission steps and for the edits of the response.
+  mutable WorkBudget work{config::kRequestWork};
+
   // Returns true if the request has a no-store that the site honours.
   bool has_no_store() const;
   // Returns true if the response may be user-specific although no response header marks it as such.

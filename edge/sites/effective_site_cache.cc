@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "config/derived/bucket_origins.h"
+#include "config/rules/work_limits.h"
 #include "config/schema/site_overrides.h"
 #include "lib/http/url/path_interpretations.h"
 #include "origin/upstream/shared_upstream_group.h"
@@ -129,6 +130,15 @@ Result<std::shared_ptr<const Site>> EffectiveSiteCache::get_or_build_site(
     rules.push_back(&site.rules->at(rule));
     if (rules.back()->settings->overrides_key("limit")) limiting = rules.back();
   }
+  // Only the first request builds the result, so its own budget must not pay for that.
+  WorkBudget* const of_request = WorkBudget::current();
+  WorkBudget budget(config::kCombinationWork);
+  const WorkBudget::Scope scope(&budget);
+  const auto refuse = [&] {
+    if (of_request != nullptr) of_request->spend(budget.spent(), "combining rules");
+    return Failure(config::request_budget_error(budget));
+  };
+  if (!config::spend_on_site_copy(site.config, rules)) return refuse();
   auto made = make_site(config::apply_rules_to_site(site.config, rules), address_rules_, files_, rules);
   if (!made) return Failure(made.error());
   std::shared_ptr<Site> outcome = *std::move(made);
@@ -146,13 +156,22 @@ Result<std::shared_ptr<const Site>> EffectiveSiteCache::get_or_build_site(
     outcome->limits.clear();
     append_rule_limits(*limiting, site.config, outcome->limits);
   }
-  for (const std::uint32_t rule : match.added_limits)
-    append_rule_limits(site.rules->at(rule), site.config, outcome->limits);
+  for (const std::uint32_t rule : match.added_limits) {
+    if (config::spend_on_site_copy(site.config, {}) &&
+        spend_work(16 * outcome->limits.size(), "applying rules"))
+      append_rule_limits(site.rules->at(rule), site.config, outcome->limits);
+  }
+  if (budget.is_exceeded()) return refuse();
+  outcome->build_work = budget.spent();
   if (match.is_selective)
     outcome->selector = site.rules->cache_variant_key(match) + outcome->selector.value_or("");
   outcome->serialized_match.insert(0, site.rules->serialize_match(match));
   const MutexLock lock(mutex_);
-  if (cached_sites_.size() >= kMaxCachedSites) cached_sites_.clear();
+  if (cached_sites_.size() >= kMaxCachedSites || cached_work_ > config::kCachedCombinationsWork) {
+    cached_sites_.clear();
+    cached_work_ = 0;
+  }
+  cached_work_ += outcome->build_work;
   return cached_sites_.emplace(name, std::move(outcome)).first->second;
 }
 

@@ -70,6 +70,7 @@ class EffectiveSiteCache {
   mutable Mutex mutex_;
   OriginGroupsBySite origins_ GUARDED_BY(mutex_);
   std::unordered_map<std::string, std::shared_ptr<const Site>> cached_sites_ GUARDED_BY(mutex_);
+  std::uint64_t cached_work_ GUARDED_BY(mutex_) = 0;  // the sum of Site::build_work
 };
 
 }  // namespace meridian::edge

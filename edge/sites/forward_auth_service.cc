@@ -33,7 +33,7 @@ Result<std::shared_ptr<const ForwardAuthService>> make_forward_auth_service(
   auto service = std::make_shared<ForwardAuthService>();
   service->config = config;
   service->inputs = config::make_forward_auth_inputs(config.send);
-  service->login = config::ValueTemplate(config.login_url, config::TemplatePlace::kUrl, nullptr);
+  service->login = config::ValueTemplate(config.login_url, config::TemplatePlace::kRedirect, nullptr);
   service->target = std::move(url->target);
   if (servers) service->servers = *std::move(servers);
   service->ca_file_hash = files.content_hash({config.ca_file});

@@ -53,6 +53,7 @@ struct Site {
   std::vector<std::string> bucket_headers;  // see upstream::UpstreamRequest::configured_headers
   SiteFileCache::ErrorPages error_pages;    // the site's custom error pages
   config::SiteActions actions;
+  std::uint64_t build_work = 0;  // the work of applying rules, which also measures the memory of the result
   std::shared_ptr<const config::RedirectMap> redirect_map;  // nullptr if the site has none
   // The cookies that a cacheable request to the origin lacks. In `config`, `cache.cookies.ignore` holds those
   // that do not make a request personal; see config::CookieLists.

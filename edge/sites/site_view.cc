@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/rules/work_limits.h"
 #include "edge/sites/tag_fields.h"
 #include "lib/http/text/fast_equals.h"
 
@@ -177,7 +178,10 @@ Result<std::size_t> WorkerSiteRegistry::find_effective_site(SiteView& view, std:
   } else {
     known.by_rule_combination.emplace(std::move(name), index);
   }
-  if (index >= view.table->size() + kMaxRuleVariants && &view == view_.get()) set_site_table(view.table);
+  view.variant_work += view.sites[index]->site->build_work;
+  const bool is_full =
+      index >= view.table->size() + kMaxRuleVariants || view.variant_work > config::kCachedCombinationsWork;
+  if (is_full && &view == view_.get()) set_site_table(view.table);
   return index;
 }
 

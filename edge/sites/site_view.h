@@ -50,6 +50,7 @@ struct SiteView {
     std::unordered_map<std::string, std::size_t> by_rule_combination;
   };
   std::vector<RuleVariantIndex> rule_variants;
+  std::uint64_t variant_work = 0;  // the sum of Site::build_work
   http::ServerLimits limits;
   std::shared_ptr<WorkerPeerConnections> peers;  // nullptr if there are no peer edges
 };

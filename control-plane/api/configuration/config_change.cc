@@ -48,7 +48,7 @@ void write_change(const config::FleetConfigChange& change, std::size_t& budget, 
   constexpr std::size_t kSyntaxBytes = 34;
   to.begin_object().key("part").string(change.part).key("name").string(change.name);
   to.key("change").string(name_of(change.kind)).key("keys").begin_array();
-  std::size_t omitted = 0;
+  std::size_t omitted = change.is_over_budget ? 1 : 0;
   for (const config::ConfigKeyChange& key : change.keys) {
     budget -= std::min(budget, kSyntaxBytes + key.key.size() + key.before.size() + key.after.size());
     if (budget == 0) {
@@ -196,7 +196,7 @@ Expected<ValidatedConfig, ApiResponse> validate_config_request(std::string_view 
   if (!request)
     return refuse(request.error().code == ErrorCode::kTooLarge ? 413 : 400, "invalid-request",
                   request.error());
-  Result<config::FleetConfig> document = config::parse_fleet_config(request->document, "document");
+  Result<config::FleetConfig> document = config::parse_new_fleet_config(request->document, "document");
   if (!document) return refuse(422, "invalid-config", document.error());
   if (origins != nullptr) {
     const auto checked = config::check_origin_addresses(document->sites, *origins, "document");

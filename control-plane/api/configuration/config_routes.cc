@@ -197,7 +197,7 @@ void ConfigRoutes::preview_config_rollout(const ApiRequest& request) {
     if (wanted->has_added_health) text.insert(1, R"("adds_health":true,)");
     return with_etag(json_answer(std::move(text)), config.current_fleet_config().latest_version_number());
   };
-  run_in_background(plans_, parts_.thread, request, plan,
+  run_in_background(plans_, parts_.plan_thread, request, plan,
                     [request](const ApiResponse& answer) { request.respond(answer); });
 }
 

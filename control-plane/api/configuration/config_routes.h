@@ -37,6 +37,8 @@ class ConfigRoutes final : public RouteHandler {
     HostList requested_hosts = nullptr;
     bool has_default_health = false;       // see add_default_health()
     const SecretCipher* cipher = nullptr;  // nullptr if this node has no TLS or no cluster key
+    // Like `thread`, for plans. Any viewer can ask for one, which must delay no other computation.
+    BlockingThread* plan_thread = nullptr;
   };
   // `max_checks` limits each of the two validation queues, for apply and for plan requests.
   ConfigRoutes(const Dependencies& parts, std::size_t max_checks)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/rules/work_limits.h"
 #include "config/schema/values.h"
 #include "edge/fill/fetch/origin_request.h"
 #include "edge/store/stored_head.h"
@@ -144,6 +145,8 @@ void FurtherAttemptFetch::on_head(const http::ResponseHead& head, std::optional<
                                   bool no_body) {
   const Decision decision = request_.peer_response() == nullptr ? try_again(head) : Decision::kKeep;
   if (decision == Decision::kRepeated) return;
+  if (decision == Decision::kOverBudget)
+    return fail("the work budget of a request is exceeded at `on_response`");
   if (decision == Decision::kUnusableReference)
     return fail("the response names a file by a path that `next` cannot request");
   const Ref<const Object> stale = scope_.plan.stale;
@@ -197,14 +200,17 @@ FurtherAttemptFetch::Decision FurtherAttemptFetch::try_again(const http::Respons
   const std::vector<config::ResponseRuleList::Rule>& rules = scope_.site().actions.on_response.rules();
   const http::FieldList& request = request_.head().fields;
   const bool is_repeatable = first_status_ != 0 || request_.is_repeatable();
+  WorkBudget budget(config::kRequestWork);
   for (std::size_t i = 0; i < rules.size(); ++i) {
     const config::ResponseRuleList::Rule& rule = rules[i];
     const bool has_next = rule.config.next && (used_rules_ >> i & 1U) == 0;
     if ((!has_next && rule.config.follow.empty()) || (!is_repeatable && !rule.names_file()) ||
-        !rule.matches(head.status, head.fields, request))
+        !budget.run([&] { return rule.matches(head.status, head.fields, request); }))
       continue;
-    std::optional<Destination> to =
-        has_next ? next_destination(i, head) : redirect_destination(rule.config.follow, head);
+    std::optional<Destination> to = budget.run([&] {
+      return has_next ? next_destination(i, head) : redirect_destination(rule.config.follow, head);
+    });
+    if (budget.is_exceeded()) break;
     if (to && !is_within_limits(*to, head.status)) {
       scope_.context.counters().add(stats::kFurtherAttempts, stats::FurtherAttempt::kOverLimit);
       to.reset();
@@ -220,7 +226,7 @@ FurtherAttemptFetch::Decision FurtherAttemptFetch::try_again(const http::Respons
     start_attempt(*std::move(to), has_next ? std::to_string(i) : std::string());
     return Decision::kRepeated;
   }
-  return Decision::kKeep;
+  return budget.is_exceeded() ? Decision::kOverBudget : Decision::kKeep;
 }
 
 InheritedHeaders::Sender FurtherAttemptFetch::current_sender() {

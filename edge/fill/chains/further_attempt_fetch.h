@@ -49,7 +49,7 @@ class FurtherAttemptFetch final : public upstream::UpstreamFetch {
 
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body);
   void on_error_before_head(const Error& error);
-  enum class Decision : std::uint8_t { kKeep, kRepeated, kUnusableReference };
+  enum class Decision : std::uint8_t { kKeep, kRepeated, kUnusableReference, kOverBudget };
   Decision try_again(const http::ResponseHead& head);
   void fail(std::string cause);
   const Destination& current_destination();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/rules/work_limits.h"
 #include "config/schema/site_overrides.h"
 #include "edge/fill/chains/further_attempt_fetch.h"
 #include "edge/fill/fetch/failed_fetch.h"
@@ -137,7 +138,12 @@ upstream::UpstreamRequest OriginRequest::build_origin_request(http::RequestHead&
 std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_with_actions(std::string_view conditions,
                                                                           bool may_use_peers,
                                                                           upstream::FetchHandler& handler) {
-  if (!rewrite_target()) {
+  WorkBudget budget(config::kRequestWork);
+  const bool is_acceptable = budget.run([this] { return rewrite_target(); });
+  if (budget.is_exceeded())
+    return std::make_unique<FailedFetch>(scope_.context.loop(), config::request_budget_error(budget),
+                                         handler);
+  if (!is_acceptable) {
     return std::make_unique<FailedFetch>(scope_.context.loop(), config::unacceptable_rewrite_error(),
                                          handler);
   }
@@ -162,7 +168,12 @@ std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_once(std::string_vi
   peer_fetch_ = nullptr;
   rerouting_ = nullptr;
   http::RequestHead head;
-  const upstream::UpstreamRequest upstream_request = build_origin_request(head, conditions);
+  WorkBudget budget(config::kRequestWork);
+  const upstream::UpstreamRequest upstream_request =
+      budget.run([&] { return build_origin_request(head, conditions); });
+  if (budget.is_exceeded())
+    return std::make_unique<FailedFetch>(scope_.context.loop(), config::request_budget_error(budget),
+                                         handler);
   if (!scope_.view->peers) return scope_.site_state().group->start_fetch(upstream_request, handler);
   std::unique_ptr<upstream::UpstreamFetch> fetch;
   if (may_use_peers && (request_.caching_edge_id || (!request_.skips_peers && may_use_peer_caches())))

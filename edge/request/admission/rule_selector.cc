@@ -35,6 +35,7 @@ Step RuleSelector::apply_matching_rules() {
   if (request_state_.site->rules->has_path_rate_limits() && caller_.peer_request_header() == nullptr) {
     if (const std::optional<Step> refusal = select_rate_limits(path)) return *refusal;
   }
+  if (is_over_budget()) return Step::kRefuse;
   if (match_.rules.empty() && !match_.is_selective) {
     request_state_.is_key_made = makes_key;
     return Step::kAccess;

@@ -98,6 +98,7 @@ std::string_view EsiAssembler::check_target(std::string_view target) {
        page = &page->esi_fragment->including_request(), ++depth) {
     const http::RequestHead& head = page->exchange->request();
     if (head.path == target && http::is_safe_method(head.method)) return "the fragment includes itself";
+    if (page->work.is_exceeded()) return "the fragments exceed the work budget of the page";
     if (page->esi_fragment == nullptr) break;
   }
   if (depth > request_state_.edge_config().limits.esi_depth) {

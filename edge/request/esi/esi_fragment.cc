@@ -8,6 +8,16 @@
 #include "lib/http/fields/credential_names.h"
 
 namespace meridian::edge {
+namespace {
+
+// Called when a fragment has started and when it has ended, so all fragments get about eight budgets.
+void charge_outermost_page(const RequestState& page, const RequestState& fragment) {
+  if (page.esi_fragment != nullptr)
+    return charge_outermost_page(page.esi_fragment->including_request(), fragment);
+  page.work.spend(fragment.work.spent() / 16, "ESI fragments");
+}
+
+}  // namespace
 
 bool is_unshared_personal_response(const RequestState& request_state, const RequestOutcome& outcome) {
   using Result = stats::CacheResult;
@@ -30,10 +40,12 @@ void EsiFragment::start(const RequestState& page, const http::RequestHead& head,
   head_ = head;
   head_.path = target_.assign(target);
   request_ = &pool_.begin_esi_fragment(*this, request_id);
+  charge_outermost_page(page, request_->request_state());
 }
 
 bool EsiFragment::try_complete() {
   if (!is_done_ || (decoder_ && !decode_body())) return false;
+  charge_outermost_page(*page_, request_->request_state());
   const RequestOutcome& outcome = request_->outcome();
   is_from_cache_ = !outcome.cache.is_forwarded();
   may_have_changed_ = may_have_changed_ && (outcome.cache.serving_tier() != stats::Tier::kOrigin ||

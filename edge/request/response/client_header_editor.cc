@@ -17,7 +17,8 @@ config::ResponseRuleList::DeliveryEffect ClientHeaderEditor::select_response_rul
       fields_.add(http::FieldId::kContentLength,
                   {digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), *length).ptr});
   }
-  const auto effect = rules.delivery_effect(status, fields_, request_state_.head().fields);
+  const auto effect = request_state_.work.run(
+      [&] { return rules.delivery_effect(status, fields_, request_state_.head().fields); });
   editing_rules_ = effect.editing_rules;
   return effect;
 }
@@ -47,7 +48,9 @@ std::string_view ClientHeaderEditor::edit(config::ResponseHeaderEditor::Response
   // The URL's placeholders are empty in the error page for an invalid URL.
   template_input(site.actions.response_placeholders);
   input_.response_headers = blocks.front();
-  return editor_.edit(site.actions, response, input_, blocks);
+  const std::string_view lines =
+      request_state_.work.run([&] { return editor_.edit(site.actions, response, input_, blocks); });
+  return request_state_.work.is_exceeded() ? std::string_view() : lines;
 }
 
 const config::TemplateInput* ClientHeaderEditor::template_input(config::PlaceholderSet used) {

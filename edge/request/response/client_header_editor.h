@@ -10,7 +10,8 @@
 namespace meridian::edge {
 
 // Applies a site's edits to the headers of one client's response, with that request's values. Templates read
-// the request as the client sent it. Results are valid until the next call.
+// the request as the client sent it. Results are valid until the next call, and empty if the request's work
+// budget is exceeded.
 class ClientHeaderEditor {
  public:
   ClientHeaderEditor(const RequestState& request_state, RequesterInfo& caller)

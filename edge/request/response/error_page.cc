@@ -1,10 +1,10 @@
 #include "edge/request/response/error_page.h"
 
-#include <array>
+#include <algorithm>
 #include <string_view>
 #include <utility>
 
-#include "lib/base/markup.h"
+#include "config/rules/value_escaper.h"
 
 namespace meridian::edge {
 namespace {
@@ -20,37 +20,31 @@ h1{font-size:1.4rem;margin-bottom:.2rem}p{margin:.4rem 0}small{color:#667}b{font
 
 constexpr std::string_view kText = "{status} {reason}\n{message} (side: {side}, request id: {request_id})\n";
 
-using Values = std::array<std::pair<std::string_view, std::string>, 5>;
-
-std::string substitute_placeholders(std::string_view page, const Values& values) {
-  std::string out;
-  while (!page.empty()) {
-    const std::size_t open = page.find('{');
-    out.append(page.substr(0, open));
-    if (open == std::string_view::npos) break;
-    page.remove_prefix(open);
-    bool known = false;
-    for (const auto& [name, value] : values) {
-      if (!page.starts_with(name)) continue;
-      out.append(value);
-      page.remove_prefix(name.size());
-      known = true;
-      break;
-    }
-    if (!known) {
-      out.push_back('{');
-      page.remove_prefix(1);
-    }
-  }
-  return out;
-}
-
 std::string capitalized(std::string text) {
   if (!text.empty() && text[0] >= 'a' && text[0] <= 'z') text[0] = static_cast<char>(text[0] - ('a' - 'A'));
   return text;
 }
 
 }  // namespace
+
+std::string ErrorPage::body(config::TemplatePlace place) const {
+  std::string out;
+  // The built-in text has no strings or selectors for which a value could be escaped.
+  const bool is_code = place == config::TemplatePlace::kJson || place == config::TemplatePlace::kScript ||
+                       place == config::TemplatePlace::kStyle;
+  config::ValueEscaper escaper(is_code && text == kText ? config::TemplatePlace::kOtherText : place, out);
+  for (std::string_view rest = text; !rest.empty();) {
+    const auto* const known =
+        std::ranges::find_if(values, [rest](const auto& each) { return rest.starts_with(each.first); });
+    const std::string_view piece = known != values.end() ? known->first : rest.substr(0, rest.find('{', 1));
+    if (known != values.end())
+      escaper.append({known->second});
+    else
+      out.append(piece);
+    rest.remove_prefix(piece.size());
+  }
+  return out;
+}
 
 std::string client_error_message(const Error& error) {
   if (error.source != ErrorSource::kOrigin) return error.context;
@@ -82,12 +76,12 @@ ErrorPage make_error_page(int status, const Error& error, const std::string& req
   const bool html =
       http::list_contains(request.combined_value(http::FieldId::kAccept, accept), "text/html") ||
       request.value(http::FieldId::kAccept).find("text/html") != std::string_view::npos;
-  const std::string message = capitalized(client_error_message(error));
-  const Values values = {{{"{status}", std::to_string(status)},
-                          {"{reason}", std::string(http::reason_phrase(status))},
-                          {"{side}", std::string(name_of(error.source))},
-                          {"{message}", html ? escape_markup(message) : message},
-                          {"{request_id}", request_id}}};
+  ErrorPage made;
+  made.values = {{{"{status}", std::to_string(status)},
+                  {"{reason}", std::string(http::reason_phrase(status))},
+                  {"{side}", std::string(name_of(error.source))},
+                  {"{message}", capitalized(client_error_message(error))},
+                  {"{request_id}", request_id}}};
   std::string_view page = html ? kPage : kText;
   if (html && site != nullptr) {
     const auto own = site->error_pages.find(status);
@@ -97,8 +91,7 @@ ErrorPage make_error_page(int status, const Error& error, const std::string& req
     else if (any != site->error_pages.end())
       page = any->second;
   }
-  ErrorPage made;
-  if (site == nullptr || site->config.error_pages.enabled) made.body = substitute_placeholders(page, values);
+  if (site == nullptr || site->config.error_pages.enabled) made.text = page;
   http::append_field(made.block, "Content-Type",
                      html ? "text/html; charset=utf-8" : "text/plain; charset=utf-8");
   http::append_field(made.block, "Cache-Control", "no-store");

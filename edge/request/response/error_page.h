@@ -1,7 +1,10 @@
 #pragma once
 
+#include <array>
 #include <string>
+#include <string_view>
 
+#include "config/rules/template_place.h"
 #include "edge/sites/site_table.h"
 #include "lib/base/error.h"
 #include "lib/http/message.h"
@@ -11,8 +14,12 @@ namespace meridian::edge {
 
 // An error response made by the edge: what went wrong, on which side, and the request id.
 struct ErrorPage {
-  std::string block;  // serialized response headers
-  std::string body;
+  // `place` follows from the final headers, because a site may replace Content-Type.
+  std::string body(config::TemplatePlace place) const;
+
+  std::string block;      // serialized response headers
+  std::string_view text;  // with placeholders
+  std::array<std::pair<std::string_view, std::string>, 5> values;
 };
 
 // Builds an error page: HTML for browsers, plain text for others. A site may supply its own page for a status

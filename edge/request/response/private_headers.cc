@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/rules/header_edits.h"
 #include "lib/http/caching/chain_policy.h"
 
 namespace meridian::edge {
@@ -42,6 +43,17 @@ void make_headers_private(std::string_view block, std::string& to) {
   }
   to.append(block.substr(kept));
   if (!is_marked) to.append(kPrivate).append("\r\n");
+}
+
+void forbid_caching(std::string& block) {
+  std::string lines;
+  config::for_each_header_line(block, [&](std::string_view name, std::string_view line) {
+    constexpr http::FieldIdSet kOfCaches = {http::FieldId::kCacheControl, http::FieldId::kCdnCacheControl,
+                                            http::FieldId::kExpires, http::FieldId::kSurrogateControl};
+    if (!kOfCaches.has(http::field_id(name))) lines.append(line);
+  });
+  http::append_field(lines, "Cache-Control", "no-store");
+  block = std::move(lines);
 }
 
 }  // namespace meridian::edge

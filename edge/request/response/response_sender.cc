@@ -95,8 +95,9 @@ Step ResponseSender::send_response_head(const Head& head, BodyRangeCursor& plan)
     if (const std::optional<Step> next = try_send_conditional_or_range(head, plan)) return *next;
   }
   const bool has_length = head.status != 204 && head.status != 304;
-  send_head_with_edge_headers(head.status, head.block, has_length ? head.length : std::nullopt, head.age_s,
-                              head.phrase);
+  if (!send_head_with_edge_headers(head.status, head.block, has_length ? head.length : std::nullopt,
+                                   head.age_s, head.phrase))
+    return Step::kFinish;
   return request_state_.head().method == http::Method::kHead || head.no_body ? Step::kFinish : Step::kBody;
 }
 
@@ -166,8 +167,8 @@ Step ResponseSender::send_range_head(const Head& head, const http::FieldList& fi
     http::append_field(block, "Content-Range", http::format_content_range(answer.single, length, buffer));
     plan.select_range(answer.single.first - delivery.body_offset,
                       answer.single.last + 1 - delivery.body_offset);
-    send_head_with_edge_headers(206, block, answer.single.size(), head.age_s);
-    return Step::kBody;
+    return send_head_with_edge_headers(206, block, answer.single.size(), head.age_s) ? Step::kBody
+                                                                                     : Step::kFinish;
   }
   const std::string boundary = "meridian-" + std::to_string(context_.random());
   const http::MultipartRanges parts(std::move(answer.ranges), length,
@@ -178,11 +179,11 @@ Step ResponseSender::send_range_head(const Head& head, const http::FieldList& fi
   }
   plan.select_parts(std::move(selected), parts.closing_boundary());
   http::append_field(block, "Content-Type", parts.media_type());
-  send_head_with_edge_headers(206, block, parts.total_bytes(), head.age_s);
-  return Step::kBody;
+  return send_head_with_edge_headers(206, block, parts.total_bytes(), head.age_s) ? Step::kBody
+                                                                                  : Step::kFinish;
 }
 
-void ResponseSender::send_head_with_edge_headers(int status, std::string_view block,
+bool ResponseSender::send_head_with_edge_headers(int status, std::string_view block,
                                                  std::optional<std::uint64_t> length, std::int64_t age_s,
                                                  std::string_view phrase) {
   begin_response_head(status);
@@ -198,6 +199,10 @@ void ResponseSender::send_head_with_edge_headers(int status, std::string_view bl
     if (request_state_.esi_fragment != nullptr) request_state_.esi_fragment->inspect_unedited_headers(block);
     block = editor_.edit_origin_headers(status, block, lines_);
     lines_.clear();
+    if (request_state_.work.is_exceeded()) {
+      send_budget_refusal();
+      return false;
+    }
   }
   if (request_state_.is_private) {
     make_headers_private(block, private_);
@@ -213,6 +218,7 @@ void ResponseSender::send_head_with_edge_headers(int status, std::string_view bl
   start.length = length.value_or(0);
   start.is_event_stream = !length && block.find(": text/event-stream") != std::string_view::npos;
   request_state_.exchange->send_head(start);
+  return true;
 }
 
 // Returns true if the site's response header edits apply. They apply only to clients; other edges get
@@ -249,7 +255,8 @@ Step ResponseSender::send_error() {
   if (status == 405) http::append_field(lines_, "Allow", allow_header_value(request_state_.site));
   lines_.append(rejection_.header_lines());
   if (request_state_.site != nullptr) append_cache_status();
-  return send_generated_body(page.body);
+  finish_generated_headers();
+  return write_generated_response(page.body(place_of_body(lines_)));
 }
 
 std::optional<Step> ResponseSender::apply_response_rules(Head& head) {
@@ -284,9 +291,10 @@ Step ResponseSender::send_page_in_place_of(const Head& head) {
         http::equals_ignoring_case(field.name, "Allow"))
       http::append_field(block, field.name, field.value);
   }
-  send_head_with_edge_headers(head.status, block, page.body.size(), 0);
-  if (request_state_.head().method != http::Method::kHead)
-    request_state_.exchange->send_body(SharedBytes::copy_of(page.body));
+  const std::string body = page.body(place_of_body(editor_.edit_origin_headers(head.status, block, {})));
+  if (send_head_with_edge_headers(head.status, block, body.size(), 0) &&
+      request_state_.head().method != http::Method::kHead)
+    request_state_.exchange->send_body(SharedBytes::copy_of(body));
   return Step::kFinish;
 }
 
@@ -300,6 +308,7 @@ Step ResponseSender::send_grpc_error() {
   http::append_field(lines_, "Content-Type", http::kGrpcType);
   http::append_field(lines_, "X-Request-ID", caller_.ensure_request_id());
   edit_generated_headers();
+  if (request_state_.work.is_exceeded()) return send_budget_refusal();
   const std::string_view blocks[] = {status, lines_, request_state_.auth_cookie_lines};
   http::OutgoingResponseHead start;
   start.blocks = blocks;
@@ -319,7 +328,12 @@ Step ResponseSender::send_fixed_response(const config::FixedResponse& fixed) {
   for (const config::HeaderEdits::Edit& edit : fixed.headers.edits()) edit.append_line(*input, lines_);
   // A browser must not guess that text with a client's values is HTML.
   if (fixed.body.placeholders() != 0) http::append_field(lines_, "X-Content-Type-Options", "nosniff");
-  return send_generated_body(fixed.body.expand(*input));
+  finish_generated_headers();
+  if (fixed.body.placeholders() == 0) return write_generated_response(fixed.body.literal_prefix());
+  // The edits have reused the input.
+  editor_.template_input(fixed.placeholders());
+  const std::string body = fixed.body.expand(*input, place_of_body(lines_));
+  return is_over_budget_at("`respond.body`") ? send_budget_refusal() : write_generated_response(body);
 }
 
 Step ResponseSender::send_preflight_response() {
@@ -338,8 +352,7 @@ Step ResponseSender::send_redirect(int status, std::string_view location) {
   begin_response_head(status);
   http::append_field(lines_, "Date", context_.http_date());
   http::append_field(lines_, "Location", location);
-  send_generated_head(0);
-  return Step::kFinish;
+  return send_generated_body({});
 }
 
 Step ResponseSender::send_region_redirect() {
@@ -356,9 +369,8 @@ Step ResponseSender::send_region_redirect() {
   edit_generated_headers();
   // The redirect must not be cached, whatever the site sets: it depends on the client and on the steering
   // map.
-  forbid_caching();
-  write_generated_head(0);
-  return Step::kFinish;
+  forbid_caching(lines_);
+  return write_generated_response({});
 }
 
 Step ResponseSender::send_forward_auth_refusal(int status, std::string_view lines, std::string_view body) {
@@ -368,31 +380,15 @@ Step ResponseSender::send_forward_auth_refusal(int status, std::string_view line
   lines_.append(lines);
   append_cache_status();
   edit_generated_headers();
-  forbid_caching();
-  write_generated_head(body.size());
-  if (!body.empty() && request_state_.head().method != http::Method::kHead)
-    request_state_.exchange->send_body(SharedBytes::copy_of(body));
-  return Step::kFinish;
-}
-
-// Call after the site's edits, which may have set a lifetime.
-void ResponseSender::forbid_caching() {
-  std::string lines;
-  config::for_each_header_line(lines_, [&](std::string_view name, std::string_view line) {
-    constexpr http::FieldIdSet kOfCaches = {http::FieldId::kCacheControl, http::FieldId::kCdnCacheControl,
-                                            http::FieldId::kExpires, http::FieldId::kSurrogateControl};
-    if (!kOfCaches.has(http::field_id(name))) lines.append(line);
-  });
-  http::append_field(lines, "Cache-Control", "no-store");
-  lines_ = std::move(lines);
+  forbid_caching(lines_);
+  return write_generated_response(body);
 }
 
 Step ResponseSender::send_options_response() {
   begin_response_head(204);
   http::append_field(lines_, "Date", context_.http_date());
   http::append_field(lines_, "Allow", allow_header_value(request_state_.site));
-  send_generated_head(std::nullopt);
-  return Step::kFinish;
+  return send_generated_body({});
 }
 
 Step ResponseSender::send_text(int status, std::string_view type, std::string_view body) {
@@ -400,9 +396,7 @@ Step ResponseSender::send_text(int status, std::string_view type, std::string_vi
   http::append_field(lines_, "Date", context_.http_date());
   http::append_field(lines_, "Content-Type", type);
   http::append_field(lines_, "Cache-Control", "no-store");
-  send_generated_head(body.size());
-  request_state_.exchange->send_body(SharedBytes::copy_of(body));
-  return Step::kFinish;
+  return send_generated_body(body);
 }
 
 std::string ResponseSender::edit_upgrade_headers(std::string block) {
@@ -426,35 +420,56 @@ void ResponseSender::begin_response_head(int status) {
 }
 
 Step ResponseSender::send_generated_body(std::string_view body) {
-  const bool has_body = outcome_.status != 204 && outcome_.status != 304;
-  send_generated_head(has_body ? std::optional<std::uint64_t>(body.size()) : std::nullopt);
-  if (has_body && !body.empty() && request_state_.head().method != http::Method::kHead)
-    request_state_.exchange->send_body(SharedBytes::copy_of(body));
-  return Step::kFinish;
+  finish_generated_headers();
+  return write_generated_response(body);
 }
 
-void ResponseSender::send_generated_head(std::optional<std::uint64_t> length) {
+config::TemplatePlace ResponseSender::place_of_body(std::string_view header_lines) const {
+  return config::place_of_body(header_lines, request_state_.esi_fragment != nullptr);
+}
+
+void ResponseSender::finish_generated_headers() {
   edit_generated_headers();
   if (request_state_.is_private && outcome_.status < 400) {
     make_headers_private(lines_, private_);
     lines_.swap(private_);
   }
-  write_generated_head(length);
 }
 
 void ResponseSender::edit_generated_headers() {
   if (should_edit_headers()) lines_ = editor_.edit_generated_headers(outcome_.status, lines_);
 }
 
-void ResponseSender::write_generated_head(std::optional<std::uint64_t> length) {
+Step ResponseSender::write_generated_response(std::string_view body) {
+  if (request_state_.work.is_exceeded()) return send_budget_refusal();
   lines_.append(request_state_.auth_cookie_lines);
+  return write_lines_and_body(body);
+}
+
+// Replaces the response that was begun, because a guard or an edit may have been skipped.
+Step ResponseSender::send_budget_refusal() {
+  outcome_.status = 400;
+  outcome_.fault = stats::Side::kClient;
+  outcome_.error = config::request_budget_error(request_state_.work).context;
+  lines_ = "Content-Type: text/plain; charset=utf-8\r\nCache-Control: no-store\r\n";
+  http::append_field(lines_, "Date", context_.http_date());
+  http::append_field(lines_, "X-Request-ID", caller_.ensure_request_id());
+  return write_lines_and_body("400 Bad Request\n" + outcome_.error + "\n");
+}
+
+Step ResponseSender::write_lines_and_body(std::string_view body) {
+  // Sending may resume other requests, such as the page of an ESI fragment.
+  const WorkBudget::Scope uncounted(nullptr);
   const std::string_view blocks[] = {lines_};
   http::OutgoingResponseHead start;
   start.status = outcome_.status;
   start.blocks = blocks;
-  start.has_length = length.has_value();
-  start.length = length.value_or(0);
+  start.has_length = outcome_.status != 204 && outcome_.status != 304;
+  start.length = start.has_length ? body.size() : 0;
   request_state_.exchange->send_head(start);
+  if (start.length != 0 && request_state_.head().method != http::Method::kHead)
+    request_state_.exchange->send_body(SharedBytes::copy_of(body));
+  return Step::kFinish;
 }
 
 std::vector<ByteSpan> requested_byte_ranges(const RequestState& request_state, const Object& object,

@@ -85,16 +85,19 @@ class ResponseSender {
                        BodyRangeCursor& plan);
   [[gnu::noinline]] void describe_stored_part(Head& head);
   Step send_not_modified(const http::FieldList& fields, std::int64_t age_s);
-  void send_head_with_edge_headers(int status, std::string_view block, std::optional<std::uint64_t> length,
+  // Returns false if it has sent the refusal for an exceeded work budget instead.
+  bool send_head_with_edge_headers(int status, std::string_view block, std::optional<std::uint64_t> length,
                                    std::int64_t age_s, std::string_view phrase = {});
   Step send_grpc_error();
   Step send_page_in_place_of(const Head& head);
   void begin_response_head(int status);
   Step send_generated_body(std::string_view body);
   void edit_generated_headers();
-  void forbid_caching();
-  void send_generated_head(std::optional<std::uint64_t> length);
-  void write_generated_head(std::optional<std::uint64_t> length);
+  void finish_generated_headers();
+  config::TemplatePlace place_of_body(std::string_view header_lines) const;
+  Step write_generated_response(std::string_view body);
+  [[gnu::cold]] Step send_budget_refusal();
+  Step write_lines_and_body(std::string_view body);
   void append_cache_status();
   bool should_edit_headers() const;
 

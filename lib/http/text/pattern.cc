@@ -1,38 +1,56 @@
 #include "lib/http/text/pattern.h"
 
 #include <algorithm>
+#include <cstring>
+
+#include "lib/base/work_budget.h"
 
 namespace meridian::http {
 
-bool matches_pattern(std::string_view pattern, std::string_view text) {
-  // Fast path: most patterns have no "*", or only a trailing one.
+namespace {
+
+// Takes linear time. `on_star` receives the text of each "*".
+template <class OnStar>
+bool match_wildcards(std::string_view pattern, std::string_view text, const OnStar& on_star) {
+  if (!spend_work(16 + pattern.size(), "matching patterns")) return false;
   const std::size_t first = pattern.find('*');
   if (first == std::string_view::npos) return pattern == text;
-  if (!text.starts_with(pattern.substr(0, first))) return false;
-  if (first + 1 == pattern.size()) return true;
-  pattern.remove_prefix(first);
-  text.remove_prefix(first);
-  std::size_t p = 0;
-  std::size_t star = std::string_view::npos;
-  std::size_t star_text = 0;
-  for (std::size_t t = 0; t < text.size();) {
-    if (p < pattern.size() && pattern[p] == '*') {
-      star = p++, star_text = t;
-    } else if (p < pattern.size() && pattern[p] == text[t]) {
-      ++p, ++t;
-    } else if (star != std::string_view::npos) {
-      p = star + 1, t = ++star_text;
-    } else {
-      return false;
+  const std::size_t last = pattern.rfind('*');
+  const std::string_view tail = pattern.substr(last + 1);
+  if (!text.starts_with(pattern.substr(0, first)) || text.size() < first + tail.size() ||
+      !text.ends_with(tail))
+    return false;
+  text = text.substr(first, text.size() - first - tail.size());
+  pattern = pattern.substr(first, last - first + 1);
+  if (first != last && !spend_work(8 * pattern.size() + 4 * text.size(), "matching patterns")) return false;
+  // Match each literal between two stars at its first occurrence.
+  while (pattern.size() > 1) {
+    const std::size_t length = pattern.find('*', 1) - 1;
+    if (length > text.size()) return false;
+    std::size_t at = 0;
+    if (length != 0) {
+      const void* const found = memmem(text.data(), text.size(), pattern.data() + 1, length);
+      if (found == nullptr) return false;
+      at = static_cast<std::size_t>(static_cast<const char*>(found) - text.data());
     }
+    on_star(text.substr(0, at));
+    text.remove_prefix(at + length);
+    pattern.remove_prefix(length + 1);
   }
-  while (p < pattern.size() && pattern[p] == '*') ++p;
-  return p == pattern.size();
+  on_star(text);
+  return true;
+}
+
+}  // namespace
+
+bool matches_pattern(std::string_view pattern, std::string_view text) {
+  return match_wildcards(pattern, text, [](std::string_view) {});
 }
 
 bool matches_name_list(const std::vector<std::string>& patterns, std::string_view name) {
+  if (patterns.empty() || is_over_budget()) return false;
   bool is_listed = false;
-  bool has_only_exceptions = !patterns.empty();
+  bool has_only_exceptions = true;
   for (const std::string_view pattern : patterns) {
     if (!pattern.starts_with('!')) {
       has_only_exceptions = false;
@@ -47,27 +65,7 @@ bool matches_name_list(const std::vector<std::string>& patterns, std::string_vie
 bool match_pattern_with_captures(std::string_view pattern, std::string_view text,
                                  std::vector<std::string_view>& stars) {
   stars.clear();
-  const std::size_t first = pattern.find('*');
-  if (first == std::string_view::npos) return pattern == text;
-  const std::size_t last = pattern.rfind('*');
-  const std::string_view tail = pattern.substr(last + 1);
-  if (!text.starts_with(pattern.substr(0, first)) || text.size() < first + tail.size() ||
-      !text.ends_with(tail))
-    return false;
-  text = text.substr(first, text.size() - first - tail.size());
-  pattern = pattern.substr(first, last - first + 1);
-  // Match each literal between two stars at its first occurrence.
-  while (pattern.size() > 1) {
-    const std::size_t next = pattern.find('*', 1);
-    const std::string_view literal = pattern.substr(1, next - 1);
-    const std::size_t at = text.find(literal);
-    if (at == std::string_view::npos) return false;
-    stars.push_back(text.substr(0, at));
-    text.remove_prefix(at + literal.size());
-    pattern.remove_prefix(next);
-  }
-  stars.push_back(text);
-  return true;
+  return match_wildcards(pattern, text, [&stars](std::string_view star) { stars.push_back(star); });
 }
 
 }  // namespace meridian::http

@@ -5,6 +5,7 @@
 #include <vector>
 
 // Glob matching: "*" matches zero or more characters, and every other character matches itself.
+// Matching spends from the current WorkBudget.
 namespace meridian::http {
 
 bool matches_pattern(std::string_view pattern, std::string_view text);

@@ -5,7 +5,10 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
+#include <utility>
 
+#include "lib/base/work_budget.h"
 #include "lib/http/text/pattern.h"
 
 namespace meridian::http {
@@ -17,6 +20,18 @@ constexpr std::int64_t kMaxRegexSetBytes = std::int64_t{32} << 20U;
 // RE2::Set allocates memory for each search, so a few expressions are tried one by one.
 constexpr std::size_t kMaxSeparateRegexes = 4;
 constexpr std::size_t kRegexesPerAutomaton = 1000;
+constexpr std::size_t kMaxUnindexedRegexes = 32;
+constexpr std::size_t kIndexedBytes = 4, kMaxRegexesPerSlot = 8;
+constexpr const char* kCompilingRegexes = "compiling regular expressions";
+constexpr const char* kMatchingRegexes = "matching regular expressions";
+
+// Ignores case. `slot_count` is a power of two.
+std::size_t slot_of_window(const char* bytes, std::size_t slot_count) {
+  std::uint64_t window = 0;
+  for (std::size_t i = 0; i < kIndexedBytes; ++i)
+    window = window << 8U | static_cast<unsigned char>(bytes[i]) | 0x20U;
+  return (window * 0x9E3779B97F4A7C15U >> 40U) & (slot_count - 1);
+}
 
 RE2::Options regex_options(std::int64_t max_bytes) {
   RE2::Options options;
@@ -38,8 +53,21 @@ std::string regex_of_pattern(std::string_view pattern) {
   return std::string(ignores_case ? "(?i)" : "").append(pattern);
 }
 
+struct Regex::Compiled : RE2 {
+  Compiled(std::string_view expression, std::int64_t max_bytes, RegexProfile its_profile)
+      : RE2(to_piece(expression), regex_options(max_bytes)), profile(std::move(its_profile)) {}
+  RegexProfile profile;
+};
+
 Result<Regex> Regex::compile(std::string_view expression) {
-  auto compiled = std::make_shared<const RE2>(to_piece(expression), regex_options(kMaxRegexBytes));
+  RegexProfile profile;
+  if (spend_work(100 * expression.size(), kCompilingRegexes)) profile = profile_regex(expression);
+  if (!spend_work(profile.compile_cost, kCompilingRegexes))
+    return fail(ErrorCode::kTooLarge, ErrorSource::kOperator, "the work budget is exceeded");
+  // Requests can fill the automaton's cache, so its size follows the price of the expression.
+  const std::int64_t max_bytes =
+      std::min(kMaxRegexBytes, 32'768 + 2048 * static_cast<std::int64_t>(profile.atoms));
+  auto compiled = std::make_shared<const Compiled>(expression, max_bytes, std::move(profile));
   if (compiled->ok()) return Regex(std::move(compiled));
   const std::size_t group = expression.find("(?<");
   const bool has_named_group =
@@ -54,16 +82,23 @@ Result<Regex> Regex::compile(std::string_view expression) {
                                             : ""));
 }
 
+const RegexProfile& Regex::profile() const { return compiled_->profile; }
+
+bool Regex::spend_on_search(std::size_t bytes) const {
+  return spend_work(100 + profile().cost_per_byte * (bytes + 1), kMatchingRegexes);
+}
+
 bool Regex::matches(std::string_view text) const {
-  return compiled_->Match(to_piece(text), 0, text.size(), RE2::UNANCHORED, nullptr, 0);
+  return spend_on_search(text.size()) &&
+         compiled_->Match(to_piece(text), 0, text.size(), RE2::UNANCHORED, nullptr, 0);
 }
 
 bool Regex::match(std::string_view text, std::vector<std::string_view>& groups) const {
   std::array<re2::StringPiece, kMaxGroups + 1> found;
   const std::size_t count = std::min(group_count(), kMaxGroups);
   groups.clear();
-  if (!compiled_->Match(to_piece(text), 0, text.size(), RE2::UNANCHORED, found.data(),
-                        static_cast<int>(count) + 1))
+  if (!spend_on_search(3 * text.size()) || !compiled_->Match(to_piece(text), 0, text.size(), RE2::UNANCHORED,
+                                                             found.data(), static_cast<int>(count) + 1))
     return false;
   for (std::size_t i = 1; i <= count; ++i) groups.emplace_back(found[i].data(), found[i].size());
   return true;
@@ -79,24 +114,103 @@ bool Regex::is_valid_replacement(std::string_view replacement) const {
 }
 
 void Regex::replace_all(std::string_view replacement, std::string& text) const {
-  RE2::GlobalReplace(&text, *compiled_, to_piece(replacement));
+  std::array<re2::StringPiece, kMaxGroups + 1> found;
+  const int count = RE2::MaxSubmatch(to_piece(replacement)) + 1;
+  const auto references = static_cast<std::size_t>(std::ranges::count(replacement, '\\'));
+  std::string result;
+  std::size_t copied = 0;  // the end of the last match
+  bool has_matched = false;
+  if (!spend_on_search(3 * text.size())) return;
+  for (std::size_t at = 0; at <= text.size() && compiled_->Match(to_piece(text), at, text.size(),
+                                                                 RE2::UNANCHORED, found.data(), count);) {
+    const auto begin = static_cast<std::size_t>(found[0].data() - text.data());
+    const std::size_t end = begin + found[0].size();
+    // A search may have read beyond its match, and the next one reads that text again.
+    const std::size_t read_ahead =
+        std::min<std::uint64_t>(text.size() - end, profile().has_loop ? text.size() : profile().atoms);
+    if (!spend_on_search(read_ahead) ||
+        !spend_work(kWorkPerOutputByte * (replacement.size() + references * found[0].size()),
+                    "the output of `replace`"))
+      return;
+    at = begin == end ? end + 1 : end;
+    // An empty match directly after another match does not count.
+    if (std::exchange(has_matched, true) && end == copied) continue;
+    result.append(text, copied, begin - copied);
+    compiled_->Rewrite(&result, to_piece(replacement), found.data(), count);
+    copied = end;
+  }
+  text.replace(0, copied, result);
 }
 
 const std::string& Regex::expression() const { return compiled_->pattern(); }
 
 struct RegexSet::Automaton {
-  RE2::Set set{regex_options(kMaxRegexSetBytes), RE2::UNANCHORED};
+  explicit Automaton(std::int64_t max_bytes) : set(regex_options(max_bytes), RE2::UNANCHORED) {}
+  RE2::Set set;
+  std::uint64_t cost_per_byte = 0;
   std::size_t begin = 0;  // the range of members in `set`
   std::size_t end = 0;
   bool is_compiled = false;
 };
 
+// Chooses the emptiest slot. Returns false if the member has no required text, or shares it with many others.
+bool RegexSet::try_index(const Member& member) {
+  const std::string& text = member.regex.profile().required_text;
+  std::vector<std::uint32_t>* best = nullptr;
+  for (std::size_t at = 0; at + kIndexedBytes <= text.size(); ++at) {
+    std::vector<std::uint32_t>& slot = slots_[slot_of_window(text.data() + at, slots_.size())];
+    if (best == nullptr || slot.size() <= best->size()) best = &slot;
+  }
+  if (best == nullptr || best->size() == kMaxRegexesPerSlot) return false;
+  best->push_back(static_cast<std::uint32_t>(indexed_.size()));
+  indexed_.push_back(member);
+  return true;
+}
+
+void RegexSet::find_indexed(std::string_view text, std::vector<std::uint32_t>& to) const {
+  if (!spend_work(32 * text.size(), kMatchingRegexes)) return;
+  thread_local std::vector<std::size_t> used;  // reused, because a hit must not allocate
+  used.clear();
+  for (std::size_t at = 0; at + kIndexedBytes <= text.size(); ++at) {
+    const std::size_t slot = slot_of_window(text.data() + at, slots_.size());
+    if (!slots_[slot].empty()) used.push_back(slot);
+  }
+  std::sort(used.begin(), used.end());
+  used.erase(std::unique(used.begin(), used.end()), used.end());
+  const auto is_same_byte = [](char a, char b) { return (a | 0x20) == (b | 0x20); };
+  for (const std::size_t slot : used) {
+    for (const std::uint32_t index : slots_[slot]) {
+      const Member& member = indexed_[index];
+      const std::string_view required = std::string_view(member.regex.profile().required_text).substr(0, 16);
+      if (!spend_work(2 * text.size(), kMatchingRegexes)) return;
+      if (std::search(text.begin(), text.end(), required.begin(), required.end(), is_same_byte) !=
+              text.end() &&
+          member.regex.matches(text))
+        to.push_back(member.number);
+    }
+  }
+}
+
 RegexSet::RegexSet(std::vector<Member> members) : members_(std::move(members)) {
+  if (members_.size() > kMaxUnindexedRegexes) {
+    slots_.resize(std::bit_ceil(8 * members_.size()));
+    std::erase_if(members_, [this](const Member& member) { return try_index(member); });
+  }
   if (members_.size() <= kMaxSeparateRegexes) return;
   for (std::size_t begin = 0; begin < members_.size(); begin += kRegexesPerAutomaton) {
-    auto automaton = std::make_shared<Automaton>();
+    const std::size_t end = std::min(begin + kRegexesPerAutomaton, members_.size());
+    RegexProfile sum;
+    for (std::size_t i = begin; i < end; ++i) {
+      const RegexProfile& each = members_[i].regex.profile();
+      if (!spend_work(each.compile_cost, kCompilingRegexes)) return;
+      sum.atoms += each.atoms;
+      sum.cost_per_byte += each.cost_per_byte;
+    }
+    auto automaton = std::make_shared<Automaton>(
+        std::min(kMaxRegexSetBytes, 131'072 + 2048 * static_cast<std::int64_t>(sum.atoms)));
     automaton->begin = begin;
-    automaton->end = std::min(begin + kRegexesPerAutomaton, members_.size());
+    automaton->end = end;
+    automaton->cost_per_byte = sum.cost_per_byte;
     bool is_complete = true;
     for (std::size_t i = begin; i < automaton->end && is_complete; ++i)
       is_complete = automaton->set.Add(members_[i].regex.expression(), nullptr) >= 0;
@@ -111,14 +225,18 @@ void RegexSet::find(std::string_view text, std::vector<std::uint32_t>& to) const
       if (members_[i].regex.matches(text)) to.push_back(members_[i].number);
     }
   };
+  if (!indexed_.empty()) find_indexed(text, to);
   if (automata_.empty()) return try_each(0, members_.size());
   for (const std::shared_ptr<const Automaton>& automaton : automata_) {
+    if (!spend_work(automaton->cost_per_byte * (text.size() + 1), kMatchingRegexes)) return;
     std::vector<int> found;
     RE2::Set::ErrorInfo error{RE2::Set::kNotCompiled};
     // A search that reports no members allocates nothing, and most searches find none.
     if (automaton->is_compiled && automaton->set.Match(to_piece(text), nullptr, &error))
       automaton->set.Match(to_piece(text), &found, &error);
     if (error.kind != RE2::Set::kNoError) {
+      // This work is paid for, and whether it is needed depends on the version of RE2.
+      const WorkBudget::Scope paid(nullptr);
       try_each(automaton->begin, automaton->end);
       continue;
     }

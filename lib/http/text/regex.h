@@ -9,12 +9,10 @@
 #include <vector>
 
 #include "lib/base/result.h"
-
-namespace re2 {
-class RE2;
-}
+#include "lib/http/text/regex_profile.h"
 
 // Regular expressions by RE2, whose matching time is linear in the length of the text. They match bytes.
+// Compiling and matching spend from the current WorkBudget, and fail if it is exceeded.
 namespace meridian::http {
 
 // Returns true for a pattern of the form "~EXPRESSION" or "~*EXPRESSION". The latter ignores case.
@@ -41,13 +39,19 @@ class Regex {
   void replace_all(std::string_view replacement, std::string& text) const;
 
   const std::string& expression() const;
+  const RegexProfile& profile() const;
 
  private:
-  explicit Regex(std::shared_ptr<const re2::RE2> compiled) : compiled_(std::move(compiled)) {}
-  std::shared_ptr<const re2::RE2> compiled_;
+  struct Compiled;
+  explicit Regex(std::shared_ptr<const Compiled> compiled) : compiled_(std::move(compiled)) {}
+  bool spend_on_search(std::size_t bytes) const;
+
+  std::shared_ptr<const Compiled> compiled_;
 };
 
-// Matches a text against many expressions in one pass for each few hundred. Immutable and thread-safe.
+// Matches a text against many expressions in one pass for each thousand. A large set instead indexes
+// expressions by four bytes of their required text, so that only candidates cost work. Immutable and
+// thread-safe.
 class RegexSet {
  public:
   struct Member {
@@ -57,13 +61,18 @@ class RegexSet {
   RegexSet() = default;
   explicit RegexSet(std::vector<Member> members);
 
-  bool empty() const { return members_.empty(); }
+  bool empty() const { return members_.empty() && indexed_.empty(); }
   // Appends the number of each matching member, in any order.
   void find(std::string_view text, std::vector<std::uint32_t>& to) const;
 
  private:
   struct Automaton;
-  std::vector<Member> members_;
+  bool try_index(const Member& member);
+  void find_indexed(std::string_view text, std::vector<std::uint32_t>& to) const;
+
+  std::vector<Member> indexed_;
+  std::vector<std::vector<std::uint32_t>> slots_;  // indexes of `indexed_`, by the hash of four bytes
+  std::vector<Member> members_;                    // those that are not indexed
   std::vector<std::shared_ptr<const Automaton>> automata_;  // empty for a small set
 };
 
