@@ -215,6 +215,12 @@ def _prepare(core, group):
     ctypes.CDLL(None).prctl(1, signal.SIGKILL)
 
 
+def prepare_forked_child(core: int) -> None:
+    """Gives the calling process the session, core and priority that a Child has."""
+    os.setsid()
+    _prepare(core, None)
+
+
 class Stage:
     """A temporary folder and its child processes. Both are removed when the context ends, after an error too."""
 

@@ -1,5 +1,6 @@
 """An origin whose misses cost an edge far more than they cost the origin: it sends a prepared text in thousands of small chunks,
-as an app does that flushes each word. /hit.txt is a small file to store. Requests must come whole, one at a time."""
+as an app does that flushes each word. /hit.txt is a small file to store, /private.txt a small file not to store, and
+/stored.txt the chunked text to store. Queries are ignored. Requests must come whole, one at a time."""
 
 import contextlib
 import select
@@ -7,13 +8,14 @@ import socket
 
 HIT = b"HTTP/1.1 200 OK\r\nCache-Control: max-age=86400\r\nContent-Length: 500\r\n\r\n" + b"x" * 500
 MISS = b"HTTP/1.1 200 OK\r\nCache-Control: no-store\r\nTransfer-Encoding: chunked\r\n\r\n" + b"4\r\nword\r\n" * 2000 + b"0\r\n\r\n"
+RESPONSES = {b"/hit.txt": HIT, b"/private.txt": HIT.replace(b"max-age=86400", b"no-store"), b"/stored.txt": MISS.replace(b"no-store", b"max-age=86400")}
 
 
 def answer(connection: socket.socket) -> bool:
     """Returns whether the connection stays open."""
     with contextlib.suppress(ConnectionError):
         if request := connection.recv(65536):
-            connection.sendall(HIT if request.startswith(b"GET /hit.txt ") else MISS)
+            connection.sendall(RESPONSES.get(request.split(b" ", 2)[1].partition(b"?")[0], MISS))
             return True
     return False
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "edge/access/passwords.h"
+#include "lib/base/fair_share.h"
 
 namespace meridian::edge {
 
@@ -17,11 +18,14 @@ PasswordChecker::SubmitResult PasswordChecker::submit_check(CheckRequest request
   if (job == jobs_.end()) {
     const auto of_client = std::count_if(
         jobs_.begin(), jobs_.end(), [&](const Job& each) { return each.request.client == request.client; });
-    if (jobs_.size() >= limits.hash_queue || of_client >= std::max(limits.hash_queue / 4, 1U))
+    const auto of_site = std::count_if(jobs_.begin(), jobs_.end(),
+                                       [&](const Job& each) { return each.request.site == request.site; });
+    if (jobs_.size() >= fair_limit(limits.hash_queue, static_cast<std::uint64_t>(of_site) + 1) ||
+        of_client >= std::max(limits.hash_queue / 4, 1U))
       return SubmitResult::kFull;
     job = jobs_.insert(jobs_.end(), Job{std::move(request)});
     pool_.resize(std::min<std::size_t>(limits.hash_threads, jobs_.size()));
-    pool_.submit({[this, &added = *job] { run_job(added); }});
+    pool_.submit({.run = [this, &added = *job] { run_job(added); }, .owner = job->request.site});
   }
   if (job->waiters.size() >= kMaxWaiters) return SubmitResult::kFull;
   job->waiters.push_back({&loop, std::move(done)});

@@ -29,6 +29,7 @@ class PasswordChecker {
     // True if the user exists; an unknown user's password is hashed too, so that timing reveals nothing.
     bool user_exists = false;
     std::uint64_t client = 0;  // client identifier, the same for all addresses of a client
+    std::uint32_t site = 0;
   };
   using Done = std::function<void(bool is_right)>;
   enum class SubmitResult : std::uint8_t {

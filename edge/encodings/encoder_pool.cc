@@ -22,9 +22,7 @@ std::optional<SharedBytes> compress_piece(const EncoderPool::CompressJob& work) 
 }  // namespace
 
 EncoderPool::EncoderPool(EventLoop& loop, std::shared_ptr<StreamCoderBudget> budget, std::size_t workers)
-    : loop_(loop),
-      budget_(std::move(budget)),
-      max_idle_(std::clamp<std::size_t>(kIdleEncodersOfAllWorkers / workers, 1, kMaxIdleEncoders)) {}
+    : loop_(loop), budget_(std::move(budget)), workers_(workers) {}
 EncoderPool::~EncoderPool() = default;
 
 BlockingThread& EncoderPool::get_or_start_thread() {
@@ -32,17 +30,23 @@ BlockingThread& EncoderPool::get_or_start_thread() {
   return *thread_;
 }
 
-EncoderPool::Encoder EncoderPool::acquire(coding::Coding coding, std::size_t most) {
-  if (!budget_->encoders.try_acquire(most)) return nullptr;
+EncoderPool::Encoder EncoderPool::acquire(coding::Coding coding, std::size_t most,
+                                          std::shared_ptr<HeldCount> of_site) {
+  max_idle_ =
+      std::clamp<std::size_t>(std::min(most / 4, kIdleEncodersOfAllWorkers) / workers_, 1, kMaxIdleEncoders);
+  HeldUnit unit(std::move(of_site));
+  if (!budget_->encoders.try_acquire(fair_limit(most, unit.held()))) return nullptr;
   std::vector<Encoder>& idle = idle_[static_cast<std::size_t>(coding)];
-  if (idle.empty()) return coding::StreamEncoder::create(coding);
+  if (idle.empty()) idle.push_back(coding::StreamEncoder::create(coding));
   Encoder encoder = std::move(idle.back());
   idle.pop_back();
+  site_units_.emplace(encoder.get(), std::move(unit));
   return encoder;
 }
 
 void EncoderPool::release(coding::Coding coding, Encoder encoder) {
   budget_->encoders.release();
+  site_units_.erase(encoder.get());
   std::vector<Encoder>& idle = idle_[static_cast<std::size_t>(coding)];
   if (idle.size() < max_idle_) return idle.push_back(std::move(encoder));
   // Free the encoder off the event loop, because returning a megabyte to the kernel is slow too.
@@ -60,12 +64,14 @@ void EncoderPool::compress(CompressJob work, const std::weak_ptr<void>& owner,
       });
 }
 
-EncoderPool::Decoder EncoderPool::create_decoder(coding::Coding coding, std::size_t most) {
+EncoderPool::Decoder EncoderPool::create_decoder(coding::Coding coding, std::size_t most,
+                                                 std::shared_ptr<HeldCount> of_site) {
   auto decoder = std::make_shared<DecoderState>(coding::StreamDecoder::create(coding));
   if (coding == coding::Coding::kGzip) return decoder;
   upstream::ConcurrencyLimiter& slots = *budget_->decoders;
   slots.set_limit(std::max(static_cast<unsigned>(most), 1U));
-  decoder->slot_ = slots.try_acquire();
+  decoder->site_unit_ = HeldUnit(std::move(of_site));
+  decoder->slot_ = slots.try_acquire_share(decoder->site_unit_.held());
   if (!decoder->slot_) decoder->ticket_ = slots.enqueue_waiter(loop_, *decoder);
   return decoder;
 }

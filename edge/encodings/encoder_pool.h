@@ -6,11 +6,13 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "edge/encodings/stream_coder_budget.h"
 #include "lib/base/bytes.h"
+#include "lib/base/fair_share.h"
 #include "lib/coding/stream_decoder.h"
 #include "lib/coding/stream_encoder.h"
 #include "lib/net/loop/event_loop.h"
@@ -33,8 +35,9 @@ class EncoderPool {
   EncoderPool& operator=(const EncoderPool&) = delete;
 
   using Encoder = std::shared_ptr<coding::StreamEncoder>;
-  // Returns an encoder, or nullptr if `most` encoders are already in use.
-  Encoder acquire(coding::Coding coding, std::size_t most);
+  // Returns an encoder, or nullptr if `most` encoders are already in use. With `of_site`, which counts the
+  // encoders of the request's site, fair_limit() applies.
+  Encoder acquire(coding::Coding coding, std::size_t most, std::shared_ptr<HeldCount> of_site = {});
   // Returns the part of `most` encoders that bodies without a foreseeable end may use. Such a body can hold
   // its encoder for hours, so the rest is reserved for pages and files.
   static std::size_t share_of_open_streams(std::size_t most) { return (most + 1) / 2; }
@@ -64,6 +67,7 @@ class EncoderPool {
     void on_slot_granted(upstream::ConcurrencySlot slot) override;
 
     const std::shared_ptr<coding::StreamDecoder> codec_;
+    HeldUnit site_unit_;
     upstream::ConcurrencySlot slot_;
     upstream::SlotQueueTicket ticket_;
     std::function<void()> submit_first_piece_;
@@ -72,7 +76,7 @@ class EncoderPool {
   // Returns a new decoder, never nullptr. At most `most` decoders for brotli and zstd run at once, and
   // decompress() delays the others. gzip has no limit, because its window is smaller than a connection's
   // buffers.
-  Decoder create_decoder(coding::Coding coding, std::size_t most);
+  Decoder create_decoder(coding::Coding coding, std::size_t most, std::shared_ptr<HeldCount> of_site = {});
 
   struct DecodedPiece {
     coding::StreamDecoder::Status status = coding::StreamDecoder::Status::kInvalid;
@@ -89,7 +93,9 @@ class EncoderPool {
   EventLoop& loop_;
   std::array<std::vector<Encoder>, coding::kCodings> idle_;
   const std::shared_ptr<StreamCoderBudget> budget_;
-  const std::size_t max_idle_;
+  const std::size_t workers_;
+  std::size_t max_idle_ = 1;
+  std::unordered_map<const coding::StreamEncoder*, HeldUnit> site_units_;  // of the encoders in use
   std::unique_ptr<BlockingThread> thread_;
 };
 

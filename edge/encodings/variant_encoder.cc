@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/derived/worker_count.h"
+#include "lib/base/fair_share.h"
 
 namespace meridian::edge {
 namespace {
@@ -44,9 +45,18 @@ bool VariantEncoder::submit(VariantEncodingJob order, const config::EdgeConfig& 
     // Limit the total body size of the queued jobs, because a job keeps its body in memory even after cache
     // eviction.
     std::uint64_t held_bytes = order.response->body_size();
-    for (const Job& each : queue.jobs) held_bytes += each.order.response->body_size();
-    const bool is_full = queue.jobs.size() >= (is_best ? kMaxBestJobs : config.compression.queue) ||
-                         (!queue.jobs.empty() && held_bytes > config.cache.fill_bytes);
+    const std::uint32_t site = order.response->meta().site;
+    std::uint64_t site_bytes = held_bytes;
+    std::uint64_t site_jobs = 1;
+    for (const Job& each : queue.jobs) {
+      held_bytes += each.order.response->body_size();
+      if (each.order.response->meta().site != site) continue;
+      site_bytes += each.order.response->body_size();
+      ++site_jobs;
+    }
+    const bool is_full =
+        queue.jobs.size() >= fair_limit(is_best ? kMaxBestJobs : config.compression.queue, site_jobs) ||
+        (!queue.jobs.empty() && held_bytes > fair_limit(config.cache.fill_bytes, site_bytes));
     if (is_full && !is_plain) return false;
     job = queue.jobs.insert(is_plain ? queue.jobs.begin() : queue.jobs.end(), Job{std::move(order)});
     ThreadPool& pool = pools_[static_cast<std::size_t>(effort)];
@@ -54,7 +64,8 @@ bool VariantEncoder::submit(VariantEncodingJob order, const config::EdgeConfig& 
     if (threads > pool.size()) pool.resize(threads);
     pool.submit({.run = [this, &added = *job] { run_job(added); },
                  .is_urgent = is_plain,
-                 .exclusion_key = std::string(job->order.response->key())});
+                 .exclusion_key = std::string(job->order.response->key()),
+                 .owner = site});
   }
   if (done) job->waiters.emplace_back(&loop, std::move(done));
   return true;

@@ -150,6 +150,9 @@ class LoopContext {
   const config::DerivedMemoryLimits& memory_limits() const {
     return current_site_view()->table->config().memory;
   }
+  limits::ConnectionShare& connection_share() { return connection_share_; }
+  // Returns the number of running requests that were allowed a fetch while memory was exhausted.
+  unsigned& fetches_without_memory() { return fetches_without_memory_; }
   http::AltSvcAdvertiser& alt_svc() { return alt_svc_; }
 
   VariantEncoder* variant_encoder() const { return shared_.variant_encoder; }
@@ -193,6 +196,8 @@ class LoopContext {
   std::unique_ptr<limits::RateLimitLeases> rate_limit_leases_;
   limits::ShedLevel shed_level_;
   limits::WorkerMemoryGuard* memory_guard_ = nullptr;
+  limits::ConnectionShare connection_share_;
+  unsigned fetches_without_memory_ = 0;
   http::AltSvcAdvertiser alt_svc_;
   // Owns every cold-tier lookup object that this event loop has created.
   std::vector<std::unique_ptr<ColdTierLookup>> all_cold_lookups_;

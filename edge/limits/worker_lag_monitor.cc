@@ -62,6 +62,8 @@ void WorkerLagMonitor::update_resource_level() {
 }
 
 void WorkerLagMonitor::apply_shed_level(const ShedLevel& pressure) {
+  // ReservedConnections has raised the level for one request, and will restore the old one.
+  if (pressure_.hits > ShedLevel::kMaxHits) return;
   const auto count = [this](stats::OverloadStep step, bool was, bool is) {
     if (was != is) counters_.adjust_gauge(stats::kOverloadedWorkers, is ? +1 : -1, step);
   };

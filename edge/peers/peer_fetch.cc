@@ -115,6 +115,7 @@ void PeerFetch::start_attempt(const PeerRouteStep& step, upstream::UpstreamReque
   attempts_.push_back(
       std::make_unique<PeerRequestAttempt>(*this, *peers_, counters_, step, /*is_hedge=*/!attempts_.empty()));
   PeerRequestAttempt& added = *attempts_.back();
+  if (!added.is_origin_request()) request.site_requests = added.count_for_site(spec_.site_requests);
   added.set_fetch(added.is_origin_request() ? origin_(request, added)
                                             : peers_->upstream_group(step.edge).start_fetch(request, added));
 }

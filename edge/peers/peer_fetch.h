@@ -11,6 +11,7 @@
 #include "edge/peers/body_digest_verifier.h"
 #include "edge/peers/peer_route.h"
 #include "edge/peers/worker_peer_connections.h"
+#include "lib/base/fair_share.h"
 #include "lib/http/message.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/stats/metrics.h"
@@ -37,6 +38,7 @@ struct PeerRequestSpec {
   // tried.
   wire::PeerRequestHeader peer_header;
   std::shared_ptr<upstream::AttemptTracer> attempt_tracer;  // see upstream::UpstreamRequest
+  std::shared_ptr<HeldCount> site_requests;  // the site's running requests to all edges; may be nullptr
   std::uint64_t key_hash = 0;
   std::int64_t origin_pause_ms = 0;  // the site's between-bytes timeout, which the last edge enforces
   // True if the request has a body. Only a request to a relay can have a body or be a protocol upgrade.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "edge/peers/peer_route.h"
+#include "lib/base/fair_share.h"
 #include "lib/stats/metrics.h"
 #include "origin/upstream/upstream.h"
 
@@ -25,6 +26,11 @@ class PeerRequestAttempt final : public upstream::FetchHandler {
   PeerRequestAttempt(const PeerRequestAttempt&) = delete;
   PeerRequestAttempt& operator=(const PeerRequestAttempt&) = delete;
 
+  // Counts the attempt in `requests` until it is destroyed, and returns the new count.
+  std::uint64_t count_for_site(std::shared_ptr<HeldCount> requests) {
+    site_unit_ = HeldUnit(std::move(requests));
+    return site_unit_.held();
+  }
   void set_fetch(std::unique_ptr<upstream::UpstreamFetch> fetch) { fetch_ = std::move(fetch); }
   upstream::UpstreamFetch& fetch() { return *fetch_; }
   const upstream::UpstreamFetch& fetch() const { return *fetch_; }
@@ -69,6 +75,7 @@ class PeerRequestAttempt final : public upstream::FetchHandler {
   bool has_responded_ = false;
   bool has_sent_heartbeat_ = false;
   bool counted_ = false;
+  HeldUnit site_unit_;
   std::unique_ptr<upstream::UpstreamFetch> fetch_;
 };
 

@@ -269,6 +269,7 @@ Step Request::check_access() {
   }
   if (request.method == http::Method::kPurge) return purge_.handle_purge_request();
   if (!limits_.admit_request()) return Step::kRefuse;
+  if (caller_.peer_request_header() && !peer_service_.admit_for_site()) return Step::kRefuse;
   // Refuse a peer request if the two edges matched different site rules for it. The requesting edge would
   // otherwise cache a response that was produced with the wrong settings.
   if (caller_.peer_request_header() &&
@@ -400,6 +401,7 @@ Step Request::process_esi() {
 
 Step Request::send_error_response() {
   cache_.forwarder().leave_fill();
+  if (rejection_.status() >= 500) limits_.site_share().close_connection_if_short();
   return response_.send_error();
 }
 

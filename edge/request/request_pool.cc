@@ -81,9 +81,18 @@ RequestPool::RequestPool(LoopContext& context, AccessLog& log, OpenTunnels& tunn
       tunnels_(tunnels),
       purge_wait_queue_(context.loop(), context.purges()),
       log_(log),
-      log_timer_(context.loop(), [this] { flush_log(); }) {}
+      log_timer_(context.loop(), [this] { flush_log(); }) {
+  context.sites().loads().set_open_request_counter([this] {
+    const std::int64_t before_ms = context_.loop().now_ms() - limits::SiteLoadTable::kRankingLifeMs;
+    for (const std::unique_ptr<Request>& request : requests_) {
+      const RequestState& state = request->request_state();
+      if (state.site != nullptr && state.exchange->started_ms() <= before_ms)
+        state.worker_site_state().load->count_open_request();
+    }
+  });
+}
 
-RequestPool::~RequestPool() = default;
+RequestPool::~RequestPool() { context_.sites().loads().set_open_request_counter({}); }
 
 void RequestPool::begin_request(http::Exchange& exchange) {
   if (free_.empty()) {

@@ -148,6 +148,7 @@ Result<std::shared_ptr<const Site>> EffectiveSiteCache::get_or_build_site(
   if (auto added = add_next_origins(site, *outcome); !added) return Failure(added.error());
   set_budget_share(*outcome, site.budget_share);
   outcome->series = site.series;
+  outcome->usage = site.usage;
   set_access_policy(*outcome, site.access);
   outcome->guards = site.guards;
   outcome->applied_rule_set = site.rules;

@@ -18,12 +18,22 @@
 #include "edge/sites/site_access_policy.h"
 #include "edge/sites/site_file_cache.h"
 #include "edge/sites/site_metric_series.h"
+#include "lib/base/fair_share.h"
 #include "lib/base/result.h"
 #include "lib/http/message.h"
 #include "lib/http/url/target_uri.h"
 #include "origin/upstream/upstream.h"
 
 namespace meridian::edge {
+
+// The amounts of the edge's shared resources that one site holds; see fair_limit().
+struct SiteUsage {
+  HeldCount fill_bytes{0};
+  HeldCount encoders{0};
+  HeldCount decoders{0};
+  HeldCount sent_peer_requests{0};
+  HeldCount served_peer_requests{0};
+};
 
 // A site as the request path uses it: its configuration plus values precomputed from it.
 struct Site {
@@ -34,6 +44,7 @@ struct Site {
   http::FieldId request_id_field = http::FieldId::kOther;
   std::shared_ptr<upstream::SharedUpstreamGroup> origins;
   std::shared_ptr<SiteMetricSeries> series;  // the metric series that counts this site's requests
+  std::shared_ptr<SiteUsage> usage = std::make_shared<SiteUsage>();  // the same across rules and reloads
   upstream::UpstreamGroupOptions origin_options;
   // This edge's fraction of the fleet-wide limits on origin load; see budget_share.h.
   double budget_share = 1;
@@ -80,6 +91,9 @@ struct Site {
   std::string serialized_match;
   static constexpr char kVariantDigestMark = 'v';
 
+  std::shared_ptr<HeldCount> held(HeldCount SiteUsage::*resource) const {
+    return {usage, &(*usage.*resource)};
+  }
   // Returns the site's rules, whether or not they are applied; nullptr if it has none.
   const config::RuleSet* rule_set() const { return rules ? rules.get() : applied_rule_set.get(); }
 };

@@ -36,6 +36,7 @@ SiteCounterTotals SiteMetricSeries::sum_counters() const {
   for (const auto& [loop, cells] : cells_) {
     for (std::size_t i = 0; i < sums.requests.size(); ++i) sums.requests[i] += cells.requests[i].read();
     sums.sent_bytes += cells.sent_bytes.read();
+    sums.shed += cells.shed.read();
     for (std::size_t i = 0; i < sums.errors.size(); ++i) sums.errors[i] += cells.errors[i].read();
     for (std::size_t i = 0; i < sums.first_byte.size(); ++i) cells.first_byte[i].add_to(sums.first_byte[i]);
     for (std::size_t i = 0; i < sums.phases.size(); ++i) cells.phases[i].add_to(sums.phases[i]);
@@ -77,6 +78,8 @@ void SiteMetricSeries::report(stats::MetricSink& to) const {
   }
   if (sums.sent_bytes != 0)
     to.report_value(stats::SourcedMetric::kSiteBytesOut, static_cast<double>(sums.sent_bytes), {name_});
+  if (sums.shed != 0)
+    to.report_value(stats::SourcedMetric::kSiteShed, static_cast<double>(sums.shed), {name_});
   // A site with requests reports every side, so that rate() sees the first error.
   for (std::size_t i = 0; sums.sent_bytes != 0 && i < sums.errors.size(); ++i) {
     to.report_value(stats::SourcedMetric::kSiteErrors, static_cast<double>(sums.errors[i]),

@@ -42,6 +42,7 @@ struct alignas(64) SiteCounters {
       first_byte;
   upstream::PhaseHistograms phases;
   std::array<stats::CounterCell, kMissReasonCount> misses;
+  stats::CounterCell shed;
   stats::CounterCell abandoned;  // requests whose client gave up after a long wait for the response
   std::atomic<std::uint64_t> last_failed{
       0};  // config::site_host_hash() of the site that failed most recently
@@ -72,6 +73,7 @@ struct SiteCounterTotals {
              stats::LabelTraits<stats::OriginPhase>::kCount>
       phases;
   std::array<std::uint64_t, kMissReasonCount> misses{};
+  std::uint64_t shed = 0;
 };
 
 // One origin's counters, accumulated across configuration reloads.

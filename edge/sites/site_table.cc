@@ -99,6 +99,7 @@ Result<std::shared_ptr<const Site>> SiteTable::reuse_or_build_site(std::size_t i
   auto made = make_site(site_config, context.reach, files);
   if (!made) return Failure(made.error());
   std::unique_ptr<Site> site = *std::move(made);
+  if (old != nullptr) site->usage = old->usage;
   if (old != nullptr && same_origin_options(old->origin_options, site->origin_options)) {
     site->origins = old->origins;
   } else {

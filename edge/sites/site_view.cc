@@ -71,6 +71,7 @@ WorkerSiteRegistry::WorkerSiteRegistry(EventLoop& loop, Resolver& resolver, stat
       release_timer_(loop, [this] { release_old_state(); }) {}
 
 void WorkerSiteRegistry::set_site_table(std::shared_ptr<const SiteTable> table) {
+  loads_.remove_unused_entries();
   auto view = std::make_shared<SiteView>();
   view->table = std::move(table);
   view->limits = config::to_http_server_limits(view->table->config().limits);
@@ -139,6 +140,7 @@ std::unique_ptr<const WorkerSite> WorkerSiteRegistry::make_worker_site(std::shar
                                                                        const SiteView& view) {
   auto worker_site = std::make_unique<WorkerSite>();
   worker_site->counters = &site->series->counters_for_loop(loop_);
+  worker_site->load = loads_.find_or_add(site->id);
   worker_site->group = connections_to(site->origins, view);
   for (const std::shared_ptr<upstream::SharedUpstreamGroup>& origins : site->next_origins)
     worker_site->next_groups.push_back(origins ? connections_to(origins, view) : nullptr);

@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "edge/limits/site_load_table.h"
 #include "edge/peers/worker_peer_connections.h"
 #include "edge/sites/redirect_target_pool.h"
 #include "edge/sites/site_table.h"
@@ -32,6 +33,7 @@ struct WorkerSite {
   http::FieldNameSet hidden_fields;    // origin response headers that are not sent to clients
   const RegionRing* shield = nullptr;  // shield region; nullptr if there is none or this region is the shield
   SiteCounters* counters = nullptr;    // this worker's request counters; never nullptr
+  std::shared_ptr<limits::SiteLoad> load;
 };
 
 // One worker's view of all sites. A request holds the view it started with, so that a reload cannot change
@@ -68,6 +70,7 @@ class WorkerSiteRegistry {
   // Swaps in a view of `table`. Retains connections to unchanged origins.
   void set_site_table(std::shared_ptr<const SiteTable> table);
   const std::shared_ptr<SiteView>& current_site_view() const { return view_; }
+  limits::SiteLoadTable& loads() { return loads_; }
   RedirectTargetPool& redirect_targets() { return redirect_targets_; }
   // Returns this worker's connections to an upstream group of a site in `view`.
   std::shared_ptr<upstream::UpstreamGroup> connections_to(
@@ -118,6 +121,7 @@ class WorkerSiteRegistry {
   std::unordered_map<const upstream::SharedUpstreamGroup*, std::size_t> connection_indexes_;
   std::vector<std::shared_ptr<SiteView>> old_views_;  // those too large to destroy at once
   RedirectTargetPool redirect_targets_{loop_, resolver_};
+  limits::SiteLoadTable loads_;
   Timer release_timer_;
 };
 

@@ -31,8 +31,11 @@ void ReservedConnections::drain_expired_connections() {
 void ReservedConnections::on_request(http::Exchange& exchange) {
   exchange.close_after_response();
   const limits::ShedLevel usual = pressure_;
+  pressure_.fewer_streams = true;
   pressure_.hits = 1;
-  pressure_.cause = limits::ShedReason::kDescriptors;
+  // Exhausted memory stays the cause, because it also limits the fetches of light sites.
+  if (usual.cause != limits::ShedReason::kMemory || usual.hits == 0)
+    pressure_.cause = limits::ShedReason::kDescriptors;
   worker_.on_request(exchange);
   pressure_ = usual;
 }

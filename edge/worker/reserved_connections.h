@@ -12,8 +12,8 @@
 namespace meridian::edge {
 
 // Handles the connections that a worker accepts when only its reserve of file descriptors is left. Health
-// checks and purges are answered; all other requests get 503. A connection closes after one request or a few
-// seconds. The worker owns the connections. Runs on the worker's event loop.
+// checks, purges and light sites are answered; other requests get 503. A connection closes after one request
+// or a few seconds. The worker owns the connections. Runs on the worker's event loop.
 class ReservedConnections final : public http::ServerConnectionOwner {
  public:
   // `pressure` is the worker's current load-shedding level. on_request() raises it temporarily, so that

@@ -32,7 +32,9 @@ Worker::Worker(EventLoop& loop, const SharedWorkerState& shared, AccessLog& log,
       descriptor_limit_(descriptor_limit()),
       workers_(worker_count(config)),
       fleet_health_(shared.fleet_health),
-      grace_timer_(loop, [this] { drain_connections(); }) {}
+      grace_timer_(loop, [this] { drain_connections(); }) {
+  context_.connection_share().attach(connections, workers_, descriptor_limit_);
+}
 
 Worker::~Worker() { destroy_connections(); }
 
@@ -52,6 +54,9 @@ void Worker::destroy_connections() {
 
 void Worker::listen(const ListenSocket& socket, Protocols protocols) {
   FdExhaustionPolicy* const reserve = this;
+  // The kernel's accept queue knows no sites, so an overload must not wait there. TLS handshakes cannot be
+  // shed, so a large batch of them would only delay the established connections.
+  const int max_batch = protocols.sni || protocols.edge_tls ? 256 : 1024;
   const auto on_socket = [this, spoken = std::make_shared<const Protocols>(std::move(protocols))](
                              int fd, const SocketAddress& peer) {
     if (fd >= first_reserved_fd()) {
@@ -70,6 +75,7 @@ void Worker::listen(const ListenSocket& socket, Protocols protocols) {
     return true;
   };
   listeners_.push_back(std::make_unique<Listener>(loop_, socket, on_socket, reserve));
+  listeners_.back()->set_max_batch(max_batch);
   if (balancer_ != nullptr) balancer_->resume(balancer_index_);
 }
 

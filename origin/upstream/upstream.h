@@ -175,6 +175,9 @@ struct UpstreamRequest {
   // Identifies the client connection, so that one connection cannot occupy all connections to the origin (see
   // PerConnectionFetchQuota). 0 if it carries only one request at a time and so needs no such limit.
   std::uint64_t client_connection = 0;
+  // For a group that sites share: the running requests of this request's site, including itself. The default
+  // allows no more than `connections`; see fair_limit().
+  std::uint64_t site_requests = UINT64_MAX;
   // Connections pinned to this client, used instead of the group's pools. nullptr uses the shared pools.
   std::shared_ptr<PinnedConnectionPool> pinned = {};
   // The names of the headers whose values come from the configuration alone. A bucket gets these in addition

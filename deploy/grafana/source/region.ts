@@ -70,7 +70,10 @@ export const region: Board = {
         events(70, "Shed for overload", {
           help: "The edge gets more than it can serve, and refuses some requests. See docs/operate/capacity.md.",
           empty: "No overload in this period", unit: "reqps", width: 6, tint: "red",
-          queries: [query("{{edge}} {{cause}}", edge.rate("meridian_edge_overload_shed_total", "edge, cause"))] }),
+          queries: [
+            query("{{edge}} {{cause}}", edge.rate("meridian_edge_overload_shed_total", "edge, cause")),
+            query("site {{site}}", edge.rate("meridian_edge_site_shed_total", "site")),
+          ] }),
         events(23, "Rejected requests", {
           help: "Mostly bots. Many of one kind are a broken client or an attack: docs/reference/reasons.md explains each, and `meridian top` shows who sends them.",
           empty: "No request was rejected", unit: "reqps", width: 6, tint: "purple",

@@ -237,6 +237,7 @@ void OriginFetch::record_revalidation_failure() {
 void OriginFetch::on_body(SharedBytes bytes) {
   scope_.context.counters().add_n(scope_.peer != nullptr ? stats::kPeerBytesIn : stats::kOriginBytesIn,
                                   bytes.size);
+  scope_.site_state().load->add_fetched_piece(bytes.size, scope_.context.loop().now_ms());
   if (!range_check_.add_body_bytes_and_check_limit(bytes.size)) return on_error(content_range_error());
   writer_.append(std::move(bytes));
   // append() runs the readers' callbacks, so the last reader may have left and ended the fetch.

@@ -329,6 +329,7 @@ PeerRequestSpec OriginRequest::make_peer_request(const upstream::UpstreamRequest
   peer_request.edge_path = client_target(scope_, request_);
   peer_request.edge_authority = plan.uses_cache() ? plan.authority() : request_.authority;
   peer_request.key_hash = plan.hash;
+  peer_request.site_requests = scope_.site().held(&SiteUsage::sent_peer_requests);
   peer_request.origin_pause_ms = scope_.site().config.upstream.between_bytes_timeout_ms;
   if (plan.uses_cache()) peer_request.peer_header.min_seq = scope_.fill->start_purge_seq();
   if (receiver == RequestReceiver::kEdge) {

@@ -173,6 +173,7 @@ Step AccessCheck::check_basic_auth_requirements() {
       return deny_access(*refusal);
     if (!check_request) continue;
     if (context_.password_checker() == nullptr) return deny_access(AccessDenialReason::kLoginBusy);
+    check_request->site = request_state_.site->id;
     check_request->client = client_network_hash(caller_.client_socket_address());
     const PasswordChecker::SubmitResult answer = context_.password_checker()->submit_check(
         *std::move(check_request), request_state_.edge_config().access, context_.loop(),

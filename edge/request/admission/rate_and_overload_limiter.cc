@@ -17,9 +17,10 @@ using Stage = limits::RateLimit::Stage;
 bool RateAndOverloadLimiter::check_request_limits() {
   // The page has been admitted, and shedding one of its fragments would waste the work for all others.
   if (request_state_.esi_fragment != nullptr) return true;
-  if (should_shed(context_.shed_level().hits)) {
-    count_shed_request(stats::Shed::kAny);
-    reject_as_overloaded();
+  if (const limits::ShedLevel& level = context_.shed_level();
+      level.fewer_streams && share_.should_shed_request()) {
+    count_shed_request(stats::Shed::kAny, level.cause);
+    reject_as_overloaded(level.cause);
     return false;
   }
   if (check_limits_at_stage(Stage::kRequest)) return true;
@@ -36,16 +37,14 @@ bool RateAndOverloadLimiter::check_token_claim_rate_limits() {
 bool RateAndOverloadLimiter::admit_origin_fetch(bool has_stale) {
   if (!has_fetch_limits()) return true;
   // A fragment has the admission of its page, so overload can only make it stale.
-  const bool is_shed =
-      (has_stale || request_state_.esi_fragment == nullptr) && should_shed(context_.shed_level().misses);
-  if (!is_shed && check_limits_at_stage(Stage::kFetch)) return has_fetched_ = true;
-  outcome_.cache.record_throttled(
-      limits::reason_token(is_shed ? context_.shed_level().cause : limits::ShedReason::kRateLimit));
-  if (is_shed) count_shed_request(has_stale ? stats::Shed::kStale : stats::Shed::kMiss);
+  if ((has_stale || request_state_.esi_fragment == nullptr) && share_.should_shed_fetch()) {
+    shed_miss(context_.shed_level().cause, has_stale);
+    return false;
+  }
+  if (check_limits_at_stage(Stage::kFetch)) return has_fetched_ = true;
+  outcome_.cache.record_throttled(limits::reason_token(limits::ShedReason::kRateLimit));
   if (has_stale) {
-    if (!is_shed) context_.counters().add(stats::kRateLimited, stats::RateLimited::kStale);
-  } else if (is_shed) {
-    reject_as_overloaded();
+    context_.counters().add(stats::kRateLimited, stats::RateLimited::kStale);
   } else {
     reject_as_rate_limited();
   }
@@ -74,23 +73,22 @@ void RateAndOverloadLimiter::refund_limit(AppliedLimit& applied) {
   applied.decision = table.peek(applied.query, context_.loop().now_ms());
 }
 
-bool RateAndOverloadLimiter::should_shed(double share) {
-  constexpr std::uint64_t kSteps = 1'000'000;
-  return share > 0 && request_state_.site->config.shed &&
-         static_cast<double>(context_.random() % kSteps) < share * kSteps;
+void RateAndOverloadLimiter::shed_miss(limits::ShedReason cause, bool has_stale) {
+  outcome_.cache.record_throttled(limits::reason_token(cause));
+  count_shed_request(has_stale ? stats::Shed::kStale : stats::Shed::kMiss, cause);
+  if (!has_stale) reject_as_overloaded(cause);
 }
 
-void RateAndOverloadLimiter::count_shed_request(stats::Shed what) {
-  const limits::ShedReason cause = context_.shed_level().cause;
+void RateAndOverloadLimiter::count_shed_request(stats::Shed what, limits::ShedReason cause) {
+  request_state_.worker_site_state().counters->shed.add(1);
   context_.counters().add(stats::kShed, what,
                           cause == limits::ShedReason::kLag      ? stats::OverloadCause::kLag
                           : cause == limits::ShedReason::kMemory ? stats::OverloadCause::kMemory
                                                                  : stats::OverloadCause::kDescriptors);
 }
 
-void RateAndOverloadLimiter::reject_as_overloaded() {
+void RateAndOverloadLimiter::reject_as_overloaded(limits::ShedReason cause) {
   refund_all_limits();
-  const limits::ShedReason cause = context_.shed_level().cause;
   rejection_.set_reason(limits::reason_token(cause));
   rejection_.reject(limits::http_status_for(cause), {ErrorCode::kUnavailable, ErrorSource::kEdge, true,
                                                      "the edge is overloaded; try again later"});

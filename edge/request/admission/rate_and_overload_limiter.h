@@ -8,6 +8,7 @@
 #include "edge/fill/loop_context.h"
 #include "edge/limits/rate_limit.h"
 #include "edge/limits/rate_limit_table.h"
+#include "edge/request/admission/site_share.h"
 #include "edge/request/client/requester_info.h"
 #include "edge/request/rejection.h"
 #include "edge/request/request_state.h"
@@ -27,17 +28,27 @@ class RateAndOverloadLimiter {
         request_state_(request_state),
         outcome_(outcome),
         rejection_(refusal),
-        caller_(caller) {}
+        caller_(caller),
+        share_(context, request_state) {}
 
   // Checks the limits that apply before any work is spent on the request.
   bool admit_request() {
-    return (request_state_.rate_limits().empty() && context_.shed_level().hits == 0) ||
+    return (request_state_.rate_limits().empty() && !context_.shed_level().fewer_streams) ||
            check_request_limits();
   }
   // Checks the limits that are keyed by token claims, once those are verified.
   bool admit_under_token_claim_limits() {
     return request_state_.rate_limits().empty() || check_token_claim_rate_limits();
   }
+
+  // Checks that the site may hold one more connection for a request that starts or joins a fetch. See
+  // admit_origin_fetch() for `has_stale`.
+  bool admit_forwarding(bool has_stale) {
+    if (share_.begin_forwarding()) return true;
+    shed_miss(limits::ShedReason::kDescriptors, has_stale);
+    return false;
+  }
+  SiteShare& site_share() { return share_; }
 
   // Returns true if admit_origin_fetch() has anything to check.
   bool has_fetch_limits() const {
@@ -54,6 +65,7 @@ class RateAndOverloadLimiter {
   const std::string& rate_limit_header_lines() const { return header_lines_; }
 
   void reset() {
+    share_.reset();
     if (request_state_.site == nullptr || (request_state_.rate_limits().empty() && !has_fetched_)) return;
     applied_.clear();
     header_lines_.clear();
@@ -69,9 +81,9 @@ class RateAndOverloadLimiter {
   };
   bool check_request_limits();
   bool check_token_claim_rate_limits();
-  bool should_shed(double share);
-  void count_shed_request(stats::Shed what);
-  void reject_as_overloaded();
+  void shed_miss(limits::ShedReason cause, bool has_stale);
+  void count_shed_request(stats::Shed what, limits::ShedReason cause);
+  void reject_as_overloaded(limits::ShedReason cause);
   void collect_applicable_limits(limits::RateLimit::Stage stage);
   bool check_limits_at_stage(limits::RateLimit::Stage stage);
   void refund_all_limits();
@@ -85,6 +97,7 @@ class RateAndOverloadLimiter {
   RequestOutcome& outcome_;
   Rejection& rejection_;
   const RequesterInfo& caller_;
+  SiteShare share_;
   std::vector<AppliedLimit> applied_;  // the limits that have been checked for this request
   bool has_fetched_ = false;
   std::string header_lines_;

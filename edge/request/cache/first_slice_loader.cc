@@ -56,7 +56,8 @@ Step FirstSliceLoader::fetch_first_slice_if_missing(const Ref<const Object>& obj
                              {ErrorCode::kNotFound, ErrorSource::kClient, false,
                               "only a part of the response is stored, and the request said only-if-cached"});
   }
-  if (!limits_.admit_origin_fetch(/*has_stale=*/false)) return Step::kRefuse;
+  if (!limits_.admit_forwarding(/*has_stale=*/false) || !limits_.admit_origin_fetch(/*has_stale=*/false))
+    return Step::kRefuse;
   detail_ = std::to_string(count.stored) + " of " + std::to_string(count.needed) + " slices held";
   outcome_.cache.record_partial_miss(slices_.will_cache_fetched_slices(*object), detail_);
   ByteSpan missing = count.first_missing;

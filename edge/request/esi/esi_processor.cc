@@ -351,7 +351,8 @@ Step EsiProcessor::send_page() {
   std::shared_ptr<StreamingCompressor> compressor;
   if (changes.coding != coding::Coding::kPlain && request_state_.head().method != http::Method::kHead) {
     EncoderPool& encoders = context_.encoders();
-    if (auto encoder = encoders.acquire(changes.coding, request_state_.edge_config().compression.streams)) {
+    if (auto encoder = encoders.acquire(changes.coding, request_state_.edge_config().compression.streams,
+                                        request_state_.site->held(&SiteUsage::encoders))) {
       compressor = std::make_shared<StreamingCompressor>(encoders, changes.coding, std::move(encoder));
       context_.counters().add(stats::kCompressed, static_cast<stats::Coding>(changes.coding),
                               stats::FormKind::kStreamed);

@@ -97,6 +97,8 @@ Step RequestForwarder::start() {
   }
   if (!peer_service_.may_fetch_from_origin())
     return peer_service_.refuse_peer_request(wire::PeerRefusalReason::kUnreachable);
+  if (!limits_.admit_forwarding(has_stale_for_refusal())) return refuse_or_serve_stale();
+  peer_service_.count_for_site();
   peer_service_.start_heartbeats();
   hints_.send_learned_hints();
   if (request_state_.bypasses_cache()) return start_unshared_fetch(false);
@@ -158,12 +160,19 @@ Step RequestForwarder::start_unshared_fetch(bool may_store) {
 }
 
 // Checks the rate and overload limits for an origin fetch. Returns nullopt if it is admitted; otherwise
-// serves stale or rejects. A peer edge gets no stale response, because it can try another edge.
+// serves stale or rejects.
 std::optional<Step> RequestForwarder::check_fetch_limits() {
-  const bool has_stale =
-      stored_.allows_stale_if_error() && !stored_.is_partial && caller_.peer_request_header() == nullptr;
-  if (limits_.admit_origin_fetch(has_stale)) return std::nullopt;
-  if (!has_stale) return Step::kRefuse;
+  if (limits_.admit_origin_fetch(has_stale_for_refusal())) return std::nullopt;
+  return refuse_or_serve_stale();
+}
+
+// A peer edge gets no stale response, because it can try another edge.
+bool RequestForwarder::has_stale_for_refusal() const {
+  return stored_.allows_stale_if_error() && !stored_.is_partial && caller_.peer_request_header() == nullptr;
+}
+
+Step RequestForwarder::refuse_or_serve_stale() {
+  if (!has_stale_for_refusal()) return Step::kRefuse;
   outcome_.cache.record_throttled_stale(stored_.tier, stored_.reuse.ttl_s);
   return Step::kDeliver;
 }
@@ -199,6 +208,7 @@ Step RequestForwarder::start_fetch_as_leader(std::shared_ptr<Fill> fill, bool is
   plan.unsafe = !http::is_safe_method(method) && !request.call && request.web_rpc == upstream::WebRpc::kNone;
   plan.tunnel = request_state_.bypass == http::MissReason::kUpgrade && request_state_.site->config.upgrade;
   CHECK(fill_.join_as_leader(fill));
+  limits_.site_share().count_origin_socket();
   if (may_store && may_use_stale_when_slow(request_state_, stored_))
     head_timer_.arm(request_state_.cache_config().stale_wait_ms);
   fetch_ = &collapser_.create_origin_fetch(std::move(plan), std::move(fill));

@@ -90,6 +90,8 @@ class RequestForwarder final : private FetchRequester {
   Step start_collapsed_fetch();
   Step start_unshared_fetch(bool may_store);
   std::optional<Step> check_fetch_limits();
+  bool has_stale_for_refusal() const;
+  Step refuse_or_serve_stale();
   bool try_follow_fill(std::shared_ptr<Fill> fill);
   Step start_fetch_as_leader(std::shared_ptr<Fill> fill, bool is_shared, bool may_store);
   Step refetch_unshared();

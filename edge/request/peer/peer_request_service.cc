@@ -48,20 +48,32 @@ bool PeerRequestService::admit_peer_request() {
     return false;
   }
   caller_.set_peer_request_header(*std::move(edge));
-  const std::uint32_t serving = peers.peer_request_counts().serving.fetch_add(1, std::memory_order_relaxed);
+  served_before_ = peers.peer_request_counts().serving.fetch_add(1, std::memory_order_relaxed);
   is_counted_ = true;
   counters.adjust_gauge(stats::kHopsRunning, +1);
   counters.add(stats::kHopsServed, static_cast<stats::HopRole>(caller_.peer_request_header()->role));
-  if (serving >= peers.config().served_at_once) {
-    counters.add(stats::kLimits, stats::Limit::kServedAtOnce);
-    refuse_peer_request(wire::PeerRefusalReason::kOverload);
-    return false;
-  }
-  return true;
+  // The site is not known yet, so only the limit for the lightest site applies.
+  return is_within_served_limit(request_state_.view->table->size() > 1 ? 1 : UINT64_MAX);
+}
+
+bool PeerRequestService::admit_for_site() {
+  return !is_counted_ ||
+         is_within_served_limit(
+             request_state_.site->usage->served_peer_requests.load(std::memory_order_relaxed) + 1);
+}
+
+bool PeerRequestService::is_within_served_limit(std::uint64_t site_requests) {
+  if (served_before_ <
+      fair_limit(request_state_.view->peers->peer_table().config().served_at_once, site_requests))
+    return true;
+  context_.counters().add(stats::kLimits, stats::Limit::kServedAtOnce);
+  refuse_peer_request(wire::PeerRefusalReason::kOverload);
+  return false;
 }
 
 void PeerRequestService::release_admission() {
   if (!std::exchange(is_counted_, false)) return;
+  site_unit_ = HeldUnit();
   request_state_.view->peers->peer_table().peer_request_counts().serving.fetch_sub(1,
                                                                                    std::memory_order_relaxed);
 }

@@ -11,6 +11,7 @@
 #include "edge/request/request_state.h"
 #include "edge/store/stored_head.h"
 #include "edge/telemetry/request_record.h"
+#include "lib/base/fair_share.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/wire/peer_headers.h"
 
@@ -37,6 +38,12 @@ class PeerRequestService {
   // Accepts the Meridian-Hop field from an edge, and ignores it from any other sender. Returns false if the
   // request is refused.
   bool admit_peer_request();
+  // Applies the site's share of `peers.served_at_once`. Returns false if the request is refused.
+  bool admit_for_site();
+  // Counts a forwarded request against that share. A hit is not counted, to spare it a shared write.
+  void count_for_site() {
+    if (is_counted_) site_unit_ = HeldUnit(request_state_.site->held(&SiteUsage::served_peer_requests));
+  }
   // Stops counting the request against `peers.served_at_once`. Call for a response that may be a stream,
   // which the limits of its origin bound.
   void release_admission();
@@ -77,6 +84,7 @@ class PeerRequestService {
   bool has_secret_of_recent_purge() const;
   bool is_origin_believed_reachable() const;
   void send_heartbeat();
+  bool is_within_served_limit(std::uint64_t site_requests);
 
   LoopContext& context_;
   const RequestState& request_state_;
@@ -89,7 +97,9 @@ class PeerRequestService {
       // recent purge; see wire::serialize_purge_verifier().
       false;
   bool may_be_retried_ = true;
-  bool is_counted_ = false;  // the request counts against `peers.served_at_once`
+  bool is_counted_ = false;          // the request counts against `peers.served_at_once`
+  std::uint32_t served_before_ = 0;  // the number of such requests when this one arrived
+  HeldUnit site_unit_;
   std::string header_lines_;
   std::unique_ptr<Timer> heartbeat_timer_;  // sends heartbeats; created on the first peer request
 };

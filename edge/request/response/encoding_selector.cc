@@ -33,11 +33,13 @@ bool is_keyed_by_credentials(const config::CachePolicyConfig& cache) {
 // cached body. Readers of a cacheable fill share one compressor if its known length fits the memory budget.
 std::shared_ptr<StreamingCompressor> get_streaming_variant(LoopContext& context,
                                                            const config::EdgeConfig& config, const Fill* fill,
-                                                           Coding coding, std::size_t max_encoders) {
+                                                           const Site& site, Coding coding,
+                                                           std::size_t max_encoders) {
   SharedCompressorMap& shared = context.shared_compressors();
   if (const auto found = shared.find({fill, coding}); found != shared.end())
     return found->second->shared_from_this();
-  EncoderPool::Encoder encoder = context.encoders().acquire(coding, max_encoders);
+  EncoderPool::Encoder encoder =
+      context.encoders().acquire(coding, max_encoders, site.held(&SiteUsage::encoders));
   if (!encoder) return nullptr;
   auto variant = std::make_shared<StreamingCompressor>(context.encoders(), coding, std::move(encoder));
   if (fill != nullptr && fill->head().stored && fill->head().length) {
@@ -152,7 +154,8 @@ std::optional<Step> EncodingSelector::try_send_decompressed() {
   if (matches_if_none_match()) return response_.send_not_modified(head_.serialize(changes_), source_.age_s);
   EncoderPool::Decoder decoder;
   if (!is_head) {
-    decoder = context_.encoders().create_decoder(coding, compression_config().streams);
+    decoder = context_.encoders().create_decoder(coding, compression_config().streams,
+                                                 request_state_.site->held(&SiteUsage::decoders));
     if (decoder->is_waiting()) record_skip_reason(stats::Limit::kCompressionStreams);
   }
   source_.block = head_.serialize({.varies = true, .is_decoded = true});
@@ -277,7 +280,8 @@ Step EncodingSelector::stream_compressed() {
         !source_.length && !head_.fields().value(http::FieldId::kContentType).starts_with("text/html");
     const std::size_t most = compression_config().streams;
     variant = get_streaming_variant(context_, request_state_.edge_config(), object_ ? nullptr : fill_.get(),
-                                    coding, may_stay_open ? EncoderPool::share_of_open_streams(most) : most);
+                                    *request_state_.site, coding,
+                                    may_stay_open ? EncoderPool::share_of_open_streams(most) : most);
     if (!variant) {
       record_skip_reason(stats::Limit::kCompressionStreams);
       return send_uncompressed();

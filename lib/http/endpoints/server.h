@@ -146,6 +146,9 @@ class Exchange {
   virtual void truncate_response() = 0;
   // Closes an HTTP/1.1 connection after this response. Not needed in HTTP/2, where requests are independent.
   virtual void close_after_response() = 0;
+  // Like close_after_response(), but frees the socket at once if all input has been read. A client that
+  // pipelines a further request may lose the response.
+  virtual void close_without_linger() { close_after_response(); }
   // The raw stream that upgrade() returns after it sends a 101 response. The caller must include Connection
   // and Upgrade in the headers of that response.
   //

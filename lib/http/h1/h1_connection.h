@@ -77,6 +77,7 @@ class H1Connection final : public ServerConnection,
   void abort() override;
   void truncate_response() override;
   void close_after_response() override { close_after_ = true; }
+  void close_without_linger() override { close_after_ = client_closes_ = true; }
   Tunnel upgrade(const OutgoingResponseHead& start) override;
   std::uint64_t bytes_sent() const override;
   std::uint64_t body_bytes_sent() const override;

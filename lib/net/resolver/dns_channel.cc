@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "lib/base/check.h"
+#include "lib/base/fair_share.h"
 
 namespace meridian {
 namespace {
@@ -142,6 +143,14 @@ int dns_type_code(DnsType type) {
   return kCodes[static_cast<std::size_t>(type)];
 }
 
+constexpr std::size_t kQueriesOfOneDomain = 205;
+static_assert(fair_limit(kQueriesOfOneDomain, 1) == DnsChannel::kMaxConcurrentQueries);
+
+std::string last_two_labels(std::string_view name) {
+  if (name.ends_with('.')) name.remove_suffix(1);
+  return std::string(name.substr(name.substr(0, name.rfind('.')).rfind('.') + 1));
+}
+
 }  // namespace
 
 // A pending query. The channel owns it from query() until c-ares calls back, which happens exactly once per
@@ -217,13 +226,24 @@ void DnsChannel::query(const std::string& name, DnsType type, Done done) {
       PendingQuery{*this, name, type, std::move(done), loop_.now_ms() + timeout_ms_});
   PendingQuery& question = *owned;
   pending_queries_.emplace(&question, std::move(owned));
-  waiting_.push_back(&question);
+  if (running_ < fair_limit(kQueriesOfOneDomain, ++pending_by_domain_[last_two_labels(name)])) {
+    ++running_;
+    send(question);
+  } else {
+    waiting_.push_back(&question);
+  }
   send_queued_queries();
   rearm_timeout_timer();
 }
 
+void DnsChannel::erase_query(const PendingQuery& question) {
+  const auto domain = pending_by_domain_.find(last_two_labels(question.name));
+  if (--domain->second == 0) pending_by_domain_.erase(domain);
+  pending_queries_.erase(&question);
+}
+
 void DnsChannel::send_queued_queries() {
-  while (running_ < kMaxConcurrentQueries && !waiting_.empty()) {
+  while (running_ < kQueriesOfOneDomain && !waiting_.empty()) {
     PendingQuery& next = *waiting_.front();
     waiting_.pop_front();
     // Fail queries that expired in the queue: while all servers time out, queries may arrive faster than they
@@ -232,7 +252,7 @@ void DnsChannel::send_queued_queries() {
       DnsAnswer late;
       late.error_text = "no answer from " + server_names_;
       answered_.emplace_back(std::move(next.done), std::move(late));
-      pending_queries_.erase(&next);
+      erase_query(next);
       deferred_callbacks_.schedule();
       continue;
     }
@@ -281,7 +301,7 @@ void DnsChannel::on_answer(void* argument, int status, int timeouts, unsigned ch
     channel.has_first_server_timed_out_ = true;
   channel.answered_.emplace_back(std::move(question.done),
                                  channel.parse_answer(question, status, packet, size));
-  channel.pending_queries_.erase(&question);
+  channel.erase_query(question);
   channel.deferred_callbacks_.schedule();
 }
 

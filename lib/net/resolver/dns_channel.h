@@ -48,7 +48,8 @@ class DnsChannel {
   };
   // Maximum number of addresses read from one answer; the rest are ignored.
   static constexpr std::size_t kMaxAddresses = 256;
-  // Maximum number of concurrent queries; further queries are queued.
+  // Maximum number of concurrent queries; further queries are queued. Domains share it by fair_limit(), so
+  // that the silent servers of one domain delay no other.
   static constexpr std::size_t kMaxConcurrentQueries = 256;
 
   DnsChannel(EventLoop& loop, const Options& options);
@@ -70,6 +71,7 @@ class DnsChannel {
   static void on_socket_state_change(void* channel, int fd, int readable, int writable);
 
   void send_queued_queries();
+  void erase_query(const PendingQuery& question);
   void send(PendingQuery& question);
   void process_sockets(int readable_fd, int writable_fd);
   void rearm_timeout_timer();
@@ -84,6 +86,7 @@ class DnsChannel {
   std::unordered_map<int, std::unique_ptr<Socket>> sockets_;
   std::unordered_map<const PendingQuery*, std::unique_ptr<PendingQuery>> pending_queries_;
   std::deque<PendingQuery*> waiting_;
+  std::unordered_map<std::string, std::size_t> pending_by_domain_;
   std::size_t running_ = 0;
   std::deque<std::pair<Done, DnsAnswer>> answered_;
   bool has_several_servers_;

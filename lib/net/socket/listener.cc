@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -13,7 +14,7 @@
 namespace meridian {
 namespace {
 
-// Maximum accepts per loop iteration, so that a connection flood does not starve established connections.
+// Initial accepts per loop iteration, so that a connection flood does not starve established connections.
 constexpr int kAcceptsPerIteration = 64;
 constexpr std::int64_t kPauseMs = 100;
 
@@ -58,13 +59,17 @@ class Listener::Impl final : private FdHandler {
   }
 
   std::uint64_t errors() const { return errors_; }
+  void set_max_batch(int accepts) { max_batch_ = std::max(accepts, kAcceptsPerIteration); }
 
  private:
   void on_fd_ready(bool, bool) override {
     const DestructionGuard::Scope scope(destruction_guard_);
-    for (int i = 0; i < kAcceptsPerIteration && scope.alive(); ++i) {
-      if (!accept_one()) break;
+    bool has_more = true;
+    for (int i = 0; has_more && i < batch_; ++i) {
+      has_more = accept_one();
+      if (!scope.alive()) return;
     }
+    batch_ = std::clamp(has_more ? batch_ * 2 : batch_ / 2, kAcceptsPerIteration, max_batch_);
   }
 
   // Accepts one connection. Returns false if no more can be accepted now.
@@ -74,8 +79,11 @@ class Listener::Impl final : private FdHandler {
     auto* raw = reinterpret_cast<sockaddr*>(&storage);
     int fd = ::accept4(fd_, raw, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd >= 0) {
-      if (descriptor_reserve_ != nullptr && fd >= descriptor_reserve_->first_reserved_fd())
+      if (descriptor_reserve_ != nullptr && fd >= descriptor_reserve_->first_reserved_fd()) {
+        // Connections on reserved descriptors displace each other, so they must be read before more arrive.
+        batch_ = kAcceptsPerIteration;
         fd = move_below(fd);
+      }
       if (fd >= 0) deliver_socket(fd, SocketAddress::from_sockaddr(raw, size));
       return true;
     }
@@ -121,6 +129,8 @@ class Listener::Impl final : private FdHandler {
   FdExhaustionPolicy* const descriptor_reserve_;
   int reserve_fd_;
   std::uint64_t errors_ = 0;
+  int batch_ = kAcceptsPerIteration;
+  int max_batch_ = kAcceptsPerIteration;
   DestructionGuard destruction_guard_;
   FdWatch watch_;
   Timer resume_;
@@ -146,5 +156,7 @@ Listener::Listener(EventLoop& loop, const ListenSocket& socket, OnSocket on_sock
 Listener::~Listener() = default;
 
 std::uint64_t Listener::accept_error_count() const { return impl_->errors(); }
+
+void Listener::set_max_batch(int accepts) { impl_->set_max_batch(accepts); }
 
 }  // namespace meridian

@@ -72,6 +72,8 @@ class Listener {
   Listener(EventLoop& loop, const ListenSocket& socket, OnSocket on_socket, FdExhaustionPolicy* reserve);
   ~Listener();
   std::uint64_t accept_error_count() const;
+  // Lets the accepts of one loop iteration double, up to this number, while connections stay queued.
+  void set_max_batch(int accepts);
 
  private:
   class Impl;

@@ -29,6 +29,7 @@ RunningFetch::RunningFetch(std::shared_ptr<PerWorkerUpstreamState> core, const U
       outgoing_(request, core_->acquire_head_buffer()),
       reporter_(request),
       hash_(request.hash),
+      site_requests_(request.site_requests),
       idempotent_(http::is_idempotent(request.head->method)),
       method_(request.head->method),
       is_head_request_(request.head->method == http::Method::kHead),
@@ -112,7 +113,7 @@ void RunningFetch::wait_for_rate_limit() {
 }
 
 void RunningFetch::acquire_slot() {
-  slot_ = chosen_target().concurrency_limiter().try_acquire(quota_.queue_class());
+  slot_ = chosen_target().concurrency_limiter().try_acquire_share(site_requests_, quota_.queue_class());
   if (slot_) return reuse_or_connect(false);
   ticket_ = chosen_target().concurrency_limiter().enqueue_waiter(core_->loop(), *this, quota_.queue_class());
   if (!ticket_)

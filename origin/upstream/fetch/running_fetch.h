@@ -195,6 +195,7 @@ class RunningFetch final : public UpstreamFetch,
   OutgoingRequest outgoing_;
   AttemptReporter reporter_;
   const std::uint64_t hash_;
+  const std::uint64_t site_requests_;
   const bool idempotent_;
   const http::Method method_;
   const bool is_head_request_;

@@ -1,5 +1,7 @@
 #include "origin/upstream/limits/concurrency_limiter.h"
 
+#include "lib/base/fair_share.h"
+
 namespace meridian::upstream {
 
 // One waiter in the slot queue. `waiter` is accessed only on the waiter's event loop; `queued` and `at` are
@@ -35,9 +37,9 @@ void SlotQueueTicket::leave_queue() {
   entry_.reset();
 }
 
-bool ConcurrencyLimiter::try_increment_running() {
+bool ConcurrencyLimiter::try_increment_running(std::uint64_t held) {
   unsigned now = running_.load(std::memory_order_seq_cst);
-  while (now < running_max_.load(std::memory_order_relaxed)) {
+  while (now < fair_limit(running_max_.load(std::memory_order_relaxed), held)) {
     if (running_.compare_exchange_weak(now, now + 1, std::memory_order_seq_cst)) return true;
   }
   return false;
@@ -56,6 +58,11 @@ ConcurrencySlot ConcurrencyLimiter::try_acquire(QueueClass queue_class) {
   if (!is_side_class_below_slot_limit() || !try_increment_running()) return {};
   ++running_in_side_;
   return ConcurrencySlot(this, queue_class);
+}
+
+ConcurrencySlot ConcurrencyLimiter::try_acquire_share(std::uint64_t held, QueueClass queue_class) {
+  if (held >= running_max_.load(std::memory_order_relaxed)) return try_acquire(queue_class);
+  return try_increment_running(held) ? ConcurrencySlot(this, QueueClass::kMain) : ConcurrencySlot();
 }
 
 SlotQueueTicket ConcurrencyLimiter::enqueue_waiter(EventLoop& loop, SlotWaiter& waiter,

@@ -91,6 +91,10 @@ class ConcurrencyLimiter : public std::enable_shared_from_this<ConcurrencyLimite
   // Acquires a concurrency slot without waiting. Returns an empty slot if the limit is reached or other
   // requests are already waiting.
   ConcurrencySlot try_acquire(QueueClass queue_class = QueueClass::kMain) EXCLUDES(mutex_);
+  // Like try_acquire(), for a limiter that several owners share; see fair_limit(). `held` counts the owner's
+  // running and waiting requests, including this one. An owner within its share overtakes the waiters.
+  ConcurrencySlot try_acquire_share(std::uint64_t held, QueueClass queue_class = QueueClass::kMain)
+      EXCLUDES(mutex_);
   // Queues a waiter. Returns an empty ticket if the queue is full. Never calls on_slot_granted()
   // synchronously.
   SlotQueueTicket enqueue_waiter(EventLoop& loop, SlotWaiter& waiter,
@@ -109,7 +113,7 @@ class ConcurrencyLimiter : public std::enable_shared_from_this<ConcurrencyLimite
   using Queue = std::list<std::shared_ptr<QueueEntry>>;
   struct Grant;
 
-  bool try_increment_running();
+  bool try_increment_running(std::uint64_t held = UINT64_MAX);
   void release(QueueClass queue_class) EXCLUDES(mutex_);
   bool is_side_class_below_slot_limit() const REQUIRES(mutex_);
   Queue& queue_for_class(QueueClass queue_class) REQUIRES(mutex_) {

@@ -112,6 +112,21 @@ TEST(Users, FirstLineOfANameDecidesAndAffectsNoOtherUser) {
   }
 }
 
+TEST(PasswordChecker, FullQueueAcceptsAnotherSite) {
+  const std::unique_ptr<EventLoop> loop = EventLoop::create().value();
+  PasswordChecker checker;
+  config::AccessConfig limits;
+  limits.hash_queue = 4;
+  limits.hash_threads = 0;
+  std::string accepted;
+  for (const std::uint32_t site : {1U, 1U, 1U, 1U, 1U, 2U, 3U}) {
+    const auto result = checker.submit_check({accepted, std::string(kSha1), "x", true, accepted.size(), site},
+                                             limits, *loop, [](bool) {});
+    accepted += result == PasswordChecker::SubmitResult::kPending ? '+' : '-';
+  }
+  EXPECT_EQ(accepted, "++++-+-");
+}
+
 TEST(PasswordChecker, SharesChecksAndBoundsItsQueue) {
   using Answer = PasswordChecker::SubmitResult;
   const std::unique_ptr<EventLoop> loop = EventLoop::create().value();

@@ -26,6 +26,18 @@ TEST(WorkerBudgets, EncodersAndDecodersAreCountedAcrossWorkers) {
   EXPECT_FALSE(next->is_waiting());
 }
 
+TEST(WorkerBudgets, DecoderOfAnotherSiteOvertakesTheQueue) {
+  const auto loop = *EventLoop::create();
+  EncoderPool pool(*loop, std::make_shared<StreamCoderBudget>(), 1);
+  const auto noisy = std::make_shared<HeldCount>(0);
+  std::vector<EncoderPool::Decoder> decoders(5);
+  for (EncoderPool::Decoder& decoder : decoders)
+    decoder = pool.create_decoder(coding::Coding::kZstd, 4, noisy);
+  EXPECT_FALSE(decoders[3]->is_waiting());
+  EXPECT_TRUE(decoders[4]->is_waiting());
+  EXPECT_FALSE(pool.create_decoder(coding::Coding::kZstd, 4, std::make_shared<HeldCount>(0))->is_waiting());
+}
+
 TEST(WorkerBudgets, TheAccessLogHoldsABatchOfEveryWorker) {
   const config::AccessLogConfig settings;
   for (const std::size_t workers : {1U, 32U, 128U}) {

@@ -40,6 +40,17 @@ TEST(ThreadPoolTest, RunsJobsInOrderWithUrgentJobsFirst) {
   EXPECT_EQ(order, "cab");
 }
 
+TEST(ThreadPoolTest, OwnersTakeTurns) {
+  std::string order;
+  {
+    ThreadPool pool("test", {.drains_on_stop = true});
+    for (const char job : std::string("abcdAB1"))
+      pool.submit({.run = [&order, job] { order += job; }, .owner = static_cast<std::uint32_t>(job / 32)});
+    pool.resize(1);
+  }
+  EXPECT_EQ(order, "aA1bBcd");
+}
+
 TEST(ThreadPoolTest, FullQueueRejectsJobsAndDoesNotCountRunningJobs) {
   BlockedPoolJob blocked;
   ThreadPool pool("test", {.threads = 1, .max_queued = 1});

@@ -5,6 +5,19 @@
 namespace meridian::test {
 namespace {
 
+TEST_F(ResolverTest, SilentDomainDoesNotDelayAnotherDomain) {
+  std::vector<std::unique_ptr<Ask>> silent;
+  for (int i = 0; i < 150; ++i) {
+    const std::string name = std::to_string(i) + ".silent.test";
+    server_.ignore(name, DnsServer::kA);
+    server_.ignore(name, DnsServer::kAaaa);
+    silent.push_back(ask(name));
+    if (i < 100) run_until_asked(name, 1);
+  }
+  server_.set("app.other.test", DnsServer::kA, {{"192.0.2.1"}});
+  EXPECT_EQ(resolve("app.other.test"), "192.0.2.1:80");
+}
+
 TEST_F(ResolverTest, LiteralsAndLocalhostNeedNoServer) {
   server_.set_mood(DnsServer::Mood::kSilent);
   EXPECT_EQ(ask("192.0.2.7", 81)->text(), "192.0.2.7:81");

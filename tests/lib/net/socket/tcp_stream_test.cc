@@ -48,6 +48,17 @@ class TcpTest : public testing::Test {
   Peer client_;
 };
 
+TEST_F(TcpTest, AcceptBatchGrowsToItsLimitWhileConnectionsStayQueued) {
+  int accepted = 0;
+  Listener listener(*loop_, socket_, nullptr, [&](std::unique_ptr<Stream>) { ++accepted; });
+  listener.set_max_batch(100);
+  for (int i = 0; i < 300; ++i) ::close(connect_fd(socket_.address()));
+  for (const int batch : {64, 100, 100}) {
+    loop_->run_once();
+    EXPECT_EQ(std::exchange(accepted, 0), batch);
+  }
+}
+
 TEST_F(TcpTest, AResetSeenByAWriteIsNotReadAsEof) {
   open();
   server_.send("last bytes");
