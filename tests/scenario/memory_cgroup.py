@@ -76,6 +76,8 @@ class MemoryCgroup:
 
     def _sample(self):
         while not self._over.wait(0.01):
-            usage = self.usage()
+            # The cache shrinks while the sockets grow, so only the lower of two readings belongs to this usage.
+            tcp = "memory.kmem.tcp.usage_in_bytes"
+            before, usage, after = self._number(tcp), self.usage(), self._number(tcp)
             self.peak = max(self.peak, usage)
-            self.peak_with_sockets = max(self.peak_with_sockets, usage + self._number("memory.kmem.tcp.usage_in_bytes"))
+            self.peak_with_sockets = max(self.peak_with_sockets, usage + min(before, after))

@@ -32,4 +32,15 @@ void apply_default_unsent_limit(int socket) {
   if (const std::size_t bytes = default_unsent_bytes; bytes != 0) limit_unsent_bytes(socket, bytes);
 }
 
+// Unlike SO_RCVBUF, SO_BUF_LOCK (Linux 5.14) does not cut the buffer down to net.core.rmem_max.
+void limit_receive_buffer_growth(int socket) {
+  constexpr int kLockReceiveBuffer = 2;  // SOCK_RCVBUF_LOCK
+  const std::size_t max_bytes = 8 * default_unsent_bytes;
+  int bytes = 0;
+  socklen_t size = sizeof bytes;
+  if (max_bytes != 0 && ::getsockopt(socket, SOL_SOCKET, SO_RCVBUF, &bytes, &size) == 0 &&
+      static_cast<std::size_t>(bytes) >= max_bytes)
+    ::setsockopt(socket, SOL_SOCKET, SO_BUF_LOCK, &kLockReceiveBuffer, sizeof kLockReceiveBuffer);
+}
+
 }  // namespace meridian

@@ -17,5 +17,9 @@ void limit_unsent_bytes(int socket, std::size_t bytes);
 // costs no system call. Thread-safe.
 void set_default_unsent_limit(std::size_t bytes);
 void apply_default_unsent_limit(int socket);
+// Stops the autotuning of a receive buffer that has reached eight times that default, if there is one. Call
+// after a read of at least kLargeSocketReadBytes.
+void limit_receive_buffer_growth(int socket);
+inline constexpr int kLargeSocketReadBytes = 16 * 1024;
 
 }  // namespace meridian

@@ -90,6 +90,7 @@ const SocketAddress& TcpSocket::local_address() const {
 IoResult TcpSocket::read(char* to, std::size_t size) {
   for (;;) {
     const ssize_t got = socket_recv(fd_, to, size);
+    if (got >= kLargeSocketReadBytes) limit_receive_buffer_growth(fd_);
     if (got > 0) return {IoResult::Kind::kOk, static_cast<std::size_t>(got), 0};
     if (got == 0 && size != 0 && was_reset_) return {IoResult::Kind::kError, 0, ECONNRESET};
     if (got == 0) return {size == 0 ? IoResult::Kind::kOk : IoResult::Kind::kEof, 0, 0};

@@ -231,6 +231,7 @@ IoResult TlsStream::read(char* to, std::size_t size) {
   update_poll_interest();
   if (!destruction_guard_.in_scope() && want_read_ && has_pending_read()) deferred_notify_.schedule();
   if (total == 0 && size != 0) return stopped;
+  if (total >= std::size_t{kLargeSocketReadBytes}) limit_receive_buffer_growth(socket_.fd());
   return {IoResult::Kind::kOk, total, 0};
 }
 
