@@ -84,6 +84,7 @@ def test_ten_downloads_complete_with_a_full_cache(tmp_path, limit_mib):
 
 
 @pytest.mark.bulk
+@pytest.mark.timeout(600)
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("limit_mib", LIMITS_MIB)
 def test_edge_survives_mixed_traffic_and_recovers(tmp_path, limit_mib, seed):
