@@ -22,7 +22,7 @@ std::uint64_t ConnectionShare::client_descriptors(const config::EdgeConfig& conf
 bool ConnectionShare::is_within_share(const Usage& site, const config::EdgeConfig& config) const {
   if (open_ == nullptr) return true;
   const auto fits = [&](std::uint64_t capacity, std::uint64_t own_sockets, std::uint64_t all_sockets) {
-    constexpr std::uint64_t kNegligibleDivisor = 64;
+    constexpr std::uint64_t kNegligibleDivisor = 16;
     const std::uint64_t held = (site.requests + own_sockets) * workers_;
     if (capacity == 0 || held <= capacity / kNegligibleDivisor) return true;
     // Multiplexed requests share a connection. Other connections count only up to half of the capacity, so

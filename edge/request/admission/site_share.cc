@@ -64,9 +64,12 @@ void SiteShare::count_origin_socket() {
 }
 
 void SiteShare::close_connection_if_short() {
-  if (request_state_.site != nullptr && shares_connections() &&
-      context_.connection_share().is_short(request_state_.edge_config()))
-    request_state_.exchange->close_without_linger();
+  if (request_state_.site == nullptr || !shares_connections() ||
+      !context_.connection_share().is_short(request_state_.edge_config()))
+    return;
+  // A flood holds connections until its requests are read, although none of them stays open.
+  site_load().add(limits::SiteLoad::kOpenRequestCost / 4, context_.loop().now_ms());
+  request_state_.exchange->close_without_linger();
 }
 
 void SiteShare::end_forwarding() {

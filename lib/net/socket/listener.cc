@@ -16,6 +16,8 @@ namespace {
 
 // Initial accepts per loop iteration, so that a connection flood does not starve established connections.
 constexpr int kAcceptsPerIteration = 64;
+// Connections on reserved descriptors displace each other, so they must be read before more arrive.
+constexpr int kMaxReservedAccepts = 32;
 constexpr std::int64_t kPauseMs = 100;
 
 int open_reserve() { return ::open("/dev/null", O_RDONLY | O_CLOEXEC); }
@@ -65,7 +67,8 @@ class Listener::Impl final : private FdHandler {
   void on_fd_ready(bool, bool) override {
     const DestructionGuard::Scope scope(destruction_guard_);
     bool has_more = true;
-    for (int i = 0; has_more && i < batch_; ++i) {
+    reserved_accepts_ = 0;
+    for (int i = 0; has_more && i < batch_ && reserved_accepts_ < kMaxReservedAccepts; ++i) {
       has_more = accept_one();
       if (!scope.alive()) return;
     }
@@ -80,8 +83,7 @@ class Listener::Impl final : private FdHandler {
     int fd = ::accept4(fd_, raw, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd >= 0) {
       if (descriptor_reserve_ != nullptr && fd >= descriptor_reserve_->first_reserved_fd()) {
-        // Connections on reserved descriptors displace each other, so they must be read before more arrive.
-        batch_ = kAcceptsPerIteration;
+        ++reserved_accepts_;
         fd = move_below(fd);
       }
       if (fd >= 0) deliver_socket(fd, SocketAddress::from_sockaddr(raw, size));
@@ -130,6 +132,7 @@ class Listener::Impl final : private FdHandler {
   int reserve_fd_;
   std::uint64_t errors_ = 0;
   int batch_ = kAcceptsPerIteration;
+  int reserved_accepts_ = 0;  // in this loop iteration
   int max_batch_ = kAcceptsPerIteration;
   DestructionGuard destruction_guard_;
   FdWatch watch_;
