@@ -1,6 +1,7 @@
 """An HTTP/1.1 load generator that sends on schedule, whether or not earlier requests have been answered."""
 
 import collections
+import contextlib
 import dataclasses
 import select
 import socket
@@ -74,10 +75,22 @@ class Clients:
         connection.connect_ex(self._address)
         return connection
 
+    def _reuse_or_connect(self) -> socket.socket:
+        """Skips connections that the server closed while they were idle, as a browser does."""
+        while self._idle:
+            connection = self._idle.pop()
+            with contextlib.suppress(ConnectionError):
+                try:
+                    connection.recv(1)
+                except BlockingIOError:
+                    return connection
+            connection.close()
+        return self._connect()
+
     def _begin(self) -> None:
         path, is_kept = self._plan(self.tally.sent)
         self.tally.sent += 1
-        connection = self._idle.pop() if is_kept and self._idle else self._connect()
+        connection = self._reuse_or_connect() if is_kept else self._connect()
         request = f"GET {path} HTTP/1.1\r\nHost: {self._host}\r\n\r\n".encode()
         self._running[connection.fileno()] = Exchange(connection, request, is_kept, time.monotonic())
         self._poll.register(connection, select.EPOLLOUT)
