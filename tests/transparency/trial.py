@@ -93,6 +93,8 @@ class ControlTrial(Trial):
 
     async def send(self, edge, fields=None, method="GET", stall=None):
         response = self.target(self.request(fields, method))
+        if response.framing == "length":
+            response.fields["content-length"] = str(len(response.body))
         if not has_body(method, response.status):
             response.body = b""
         return response

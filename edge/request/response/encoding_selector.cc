@@ -141,9 +141,7 @@ bool EncodingSelector::is_unusable_peer_variant() const {
 // that coding. Another edge gets the body as it is, and decompresses it for its own client.
 std::optional<Step> EncodingSelector::try_send_decompressed() {
   const bool is_head = request_state_.head().method == http::Method::kHead;
-  if (caller_.peer_request_header() != nullptr || source_.length == 0U || source_.status == 304 ||
-      (source_.no_body && !is_head))
-    return std::nullopt;
+  if (caller_.peer_request_header() != nullptr || source_.status == 304) return std::nullopt;
   const Coding coding = coding_to_decode(request_state_, head_.fields());
   if (coding == Coding::kPlain) return std::nullopt;
   // A range of a compressed body cannot be decompressed.
@@ -152,6 +150,8 @@ std::optional<Step> EncodingSelector::try_send_decompressed() {
                ? std::optional(refetch(outcome_, stats::Refetch::kWholeBody))
                : std::nullopt;
   if (matches_if_none_match()) return response_.send_not_modified(head_.serialize(changes_), source_.age_s);
+  // An empty body needs no decoder. Its length may have been unknown when the client got its tag.
+  if (source_.length == 0U || (source_.no_body && !is_head)) return std::nullopt;
   EncoderPool::Decoder decoder;
   if (!is_head) {
     decoder = context_.encoders().create_decoder(coding, compression_config().streams,
