@@ -204,7 +204,9 @@ void BinaryUpgrade::send_queued_packets() {
   const bool was_full = unsent_.size() >= kMaxUnsent;
   while (!unsent_.empty()) {
     const std::string& packet = unsent_.front();
-    if (::send(socket_, packet.data(), packet.size(), MSG_NOSIGNAL) < 0 && errno == EAGAIN) break;
+    if (::send(socket_, packet.data(), packet.size(), MSG_NOSIGNAL) < 0 &&
+        (errno == EAGAIN || errno == ENOBUFS || errno == ENOMEM))
+      break;
     unsent_.pop_front();
   }
   watch_->set_interest(true, !unsent_.empty());

@@ -190,7 +190,8 @@ class ClientContext final : public TlsClientContext {
   static int check_dates(X509_STORE_CTX* chain, void*) {
     const X509* const certificate = X509_STORE_CTX_get0_cert(chain);
     const bool has_expired = is_in_the_past(X509_get0_notAfter(certificate));
-    if (!has_expired && is_in_the_past(X509_get0_notBefore(certificate))) return 1;
+    const ASN1_TIME* const start = X509_get0_notBefore(certificate);
+    if (!has_expired && ASN1_TIME_check(start) == 1 && is_in_the_past(start)) return 1;
     X509_STORE_CTX_set_error(chain,
                              has_expired ? X509_V_ERR_CERT_HAS_EXPIRED : X509_V_ERR_CERT_NOT_YET_VALID);
     return 0;
