@@ -32,7 +32,7 @@ std::string make_initial_config_text(const SocketAddress& listen, const std::str
   if (!node.empty()) text += "node: " + quote_yaml_scalar(node) + "\n";
   if (listen.port() != 0)
     text += "nodes: [" + quote_yaml_scalar(node_url_for_host(hosts.front(), listen.port())) + "]\n";
-  return text + "tls: { own: true, names: [" + names + "] }\ndefault_health: true\n";
+  return text + "tls: { own: true, names: [" + names + "] }\ndefault_health: true\nstrict_access: true\n";
 }
 
 }  // namespace meridian::control

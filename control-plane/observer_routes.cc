@@ -1,5 +1,6 @@
 #include "control-plane/observer_routes.h"
 
+#include "control-plane/api/credentials/name_server_access.h"
 #include "lib/base/digest.h"
 #include "lib/wire/name_server_report.h"
 
@@ -15,8 +16,9 @@ std::string observers_secret(const std::optional<Aes256Gcm::Key>& cluster_key) {
 
 }  // namespace
 
-ObserverRoutes::ObserverRoutes(EventLoop& loop, const std::optional<Aes256Gcm::Key>& cluster_key)
-    : loop_(loop), registry_(observers_secret(cluster_key), loop.clock().mono_ms()) {}
+ObserverRoutes::ObserverRoutes(EventLoop& loop, const std::optional<Aes256Gcm::Key>& cluster_key,
+                               bool is_strict)
+    : loop_(loop), is_strict_(is_strict), registry_(observers_secret(cluster_key), loop.clock().mono_ms()) {}
 
 void ObserverRoutes::handle(RouteId route, const ApiRequest& request) {
   if (!request.call->is_client_connected()) return;
@@ -34,6 +36,11 @@ void ObserverRoutes::handle(RouteId route, const ApiRequest& request) {
 }
 
 void ObserverRoutes::record_heartbeat(const ApiRequest& request, const std::string& peer_ip) {
+  if (is_strict_ && !is_name_server_token(request.token) && !registry_.is_allowed(request.call->peer()))
+    return request.respond(problem_response(
+        403, "role",
+        "The address " + peer_ip +
+            " is not in steering.name_servers. Add it there, or start the name server with --join."));
   Result<wire::NameServerReport> report = wire::parse_name_server_report(request.call->body());
   if (!report) return request.respond(problem_response(400, "invalid-request", report.error().context));
   std::string server = peer_ip + " " + report->host;

@@ -19,8 +19,8 @@ namespace meridian::control {
 class ObserverRoutes final : public RouteHandler {
  public:
   // Name servers that register as health observers receive a shared secret. It is derived from `cluster_key`,
-  // so that all control nodes hand out the same one.
-  ObserverRoutes(EventLoop& loop, const std::optional<Aes256Gcm::Key>& cluster_key);
+  // so that all control nodes hand out the same one. `is_strict` is the key `strict_access`.
+  ObserverRoutes(EventLoop& loop, const std::optional<Aes256Gcm::Key>& cluster_key, bool is_strict);
 
   void set_allowed_name_servers(std::vector<SocketAddress> name_servers) {
     registry_.set_allowed_addresses(std::move(name_servers));
@@ -38,6 +38,7 @@ class ObserverRoutes final : public RouteHandler {
   void record_heartbeat(const ApiRequest& request, const std::string& peer_ip);
 
   EventLoop& loop_;
+  const bool is_strict_;
   ObserverRegistry registry_;
   NameServerRoster* roster_ = nullptr;
   const ClusterLog* log_ = nullptr;

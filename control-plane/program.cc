@@ -261,6 +261,7 @@ void ControlNodeProcess::create_components() {
   handlers_ = std::make_unique<RouteHandlers>(parts);
   api_ = std::make_unique<ApiDispatcher>(*loop_, *log_, *rates_, handlers_->handlers_by_route_group(),
                                          sessions_.get());
+  if (config_.has_strict_access) api_->require_token_for_metrics();
 }
 
 void ControlNodeProcess::create_acme_components() {
@@ -325,7 +326,7 @@ Result<void> ControlNodeProcess::load_cluster_key() {
   Aes256Gcm::Key own{};
   fill_random(own.data(), own.size());
   sessions_ = std::make_unique<ConsoleSessions>(key && *key ? **key : own, config_.tls.has_value());
-  observers_ = std::make_unique<ObserverRoutes>(*loop_, key ? *key : std::nullopt);
+  observers_ = std::make_unique<ObserverRoutes>(*loop_, key ? *key : std::nullopt, config_.has_strict_access);
   if (!config_.tls) return {};
   if (*key) name_server_key_ = derive_key(**key, "name servers");
   if (*key) cluster_ca_ = std::make_unique<ClusterCa>(**key);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "lib/base/bounded_file.h"
+#include "lib/base/logger.h"
 #include "lib/base/version.h"
 #include "lib/wire/json.h"
 
@@ -75,6 +76,13 @@ void ControlHeartbeat::send_heartbeats() {
 
 void ControlHeartbeat::on_response(ControlNode& node, const Result<http::ClientResponse>& response) {
   node.next_ms = response && response->status == 404 ? loop_.now_ms() + kRefusedPauseMs : 0;
+  const bool is_refusing = response && response->status == 403;
+  if (!std::exchange(node.is_refusing, is_refusing) && is_refusing) {
+    const Result<wire::Json> problem = wire::Json::parse(response->body);
+    const wire::Json* const detail = problem ? problem->find("detail") : nullptr;
+    process_logger().warning("a control node refuses the heartbeat: " +
+                             (detail == nullptr ? "403" : detail->text()));
+  }
   if (response && response->status / 100 == 2) {
     node.answered_ms = loop_.now_ms();
     node.challenges.clear();

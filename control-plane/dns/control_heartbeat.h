@@ -42,6 +42,7 @@ class ControlHeartbeat {
     std::vector<std::string> challenges = {};
     std::uint64_t challenge_revision = 0;
     std::int64_t answered_ms = 0;
+    bool is_refusing = false;
   };
   ControlHeartbeat(EventLoop& loop, const config::DnsControlConfig& config,
                    std::function<wire::NameServerReport()> make_report);

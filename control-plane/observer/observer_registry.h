@@ -29,6 +29,7 @@ class ObserverRegistry {
       : secret_(std::move(secret)), complete_ms_(now_ms + kCompleteMs) {}
 
   void set_allowed_addresses(std::vector<SocketAddress> name_servers) { allowed_ = std::move(name_servers); }
+  bool is_allowed(const SocketAddress& peer) const { return find_allowed_address(peer) != nullptr; }
   // Registers the IP address of `peer` with `port`, unless the port is 0. Returns the response for the
   // caller.
   probe::ObserverDiscoveryResponse register_observer(const SocketAddress& peer, std::uint16_t port,

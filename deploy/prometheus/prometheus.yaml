@@ -18,6 +18,8 @@ scrape_configs:
         labels: { region: us-east, edge: us-east-1 }
   - job_name: meridian-control
     scheme: https
+    # The output of `meridian token make --name prometheus --role viewer`.
+    authorization: { type: Bearer, credentials_file: /etc/prometheus/meridian.token }
     tls_config: { ca_file: /etc/prometheus/meridian-ca.pem }
     static_configs:
       - targets: ["10.0.1.2:7400"]

@@ -33,15 +33,16 @@ void ApiDispatcher::handle(const std::shared_ptr<ApiCall>& call, bool refreshed)
     http::append_field(answer.fields, "Allow", match.allowed);
     return call->respond(answer);
   }
+  const bool is_public = access_of(*match.route).is_public();
   // Without cluster state no caller can be authenticated. Return 503 rather than rate-limiting everyone as
   // anonymous.
-  if (!match.route->access.is_public() && !log_.has_loaded_state())
+  if (!is_public && !log_.has_loaded_state())
     return call->respond(problem_response(
         503, "store-unavailable",
         "This node cannot check tokens and certificates yet: " + std::string(unavailability_reason(log_)) +
             ". Try again soon."));
   ApiRequest request{call, {}, {}, std::string(query_of(head.path)), std::move(match.id)};
-  const AuthResult result = match.route->access.is_public() ? AuthResult() : authorise(*match.route, request);
+  const AuthResult result = is_public ? AuthResult() : authorise(*match.route, request);
   // Exempt health probes from rate limits: they may share an address with other clients, and a rejection
   // would make the node look unhealthy.
   const bool is_probe = match.route->id == RouteId::kHealth || match.route->id == RouteId::kReady;
@@ -130,6 +131,7 @@ ApiDispatcher::AuthResult ApiDispatcher::authenticate(ApiRequest& request) const
 }
 
 ApiDispatcher::AuthResult ApiDispatcher::authorise(const Route& route, ApiRequest& request) const {
+  const RouteAccess& access = access_of(route);
   const auto refuse = [](int status, std::string_view code, std::string_view detail) {
     return AuthResult{false, problem_response(status, code, detail)};
   };
@@ -138,21 +140,21 @@ ApiDispatcher::AuthResult ApiDispatcher::authorise(const Route& route, ApiReques
     return refuse(400, "authorization", "The request has more than one Authorization field.");
   const TlsInfo* const tls = request.call->tls_info();
   const bool is_edge = tls != nullptr && tls->client_verified && !fields.has(http::FieldId::kAuthorization);
-  if (is_edge && route.access.edges) return authorise_edge_certificate(request);
+  if (is_edge && access.edges) return authorise_edge_certificate(request);
   if (is_edge) return refuse(403, "role", "An edge may not use this route.");
-  if (!route.access.role)
+  if (!access.role)
     return refuse(401, "certificate", "This route needs the certificate of an edge, on a TLS connection.");
   if (AuthResult unknown = authenticate(request); unknown.refusal) return unknown;
   if (is_name_server_token(request.token))
     return is_name_server_route(route) ? AuthResult()
                                        : refuse(403, "role", "A name server may not use this route.");
-  if (request.token.role < *route.access.role) {
+  if (request.token.role < *access.role) {
     return refuse(403, "role",
-                  "This route needs the role " + std::string(name_of(*route.access.role)) + "; the " +
+                  "This route needs the role " + std::string(name_of(*access.role)) + "; the " +
                       (request.session_until_ms > 0 ? "session" : "token") + " has the role " +
                       std::string(name_of(request.token.role)) + ".");
   }
-  if (request.token.is_site_scoped() && !route.access.site_tokens)
+  if (request.token.is_site_scoped() && !access.site_tokens)
     return refuse(403, "site", "This route concerns the whole fleet; the token is limited to some sites.");
   return {};
 }

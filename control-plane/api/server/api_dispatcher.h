@@ -24,6 +24,8 @@ class ApiDispatcher {
                 const ConsoleSessions* sessions = nullptr)
       : loop_(loop), log_(log), rates_(rates), handlers_(handlers), sessions_(sessions) {}
 
+  // Metrics name the sites of all problems. After this call, only viewers of the whole fleet get them.
+  void require_token_for_metrics() { metrics_access_.role = TokenRole::kViewer; }
   // Handles a call, possibly asynchronously. Reads the body only if the caller is authorized for the route.
   void handle(const std::shared_ptr<ApiCall>& call) { handle(call, false); }
   // Notifies all route handlers that this node is shutting down.
@@ -43,6 +45,9 @@ class ApiDispatcher {
     bool is_unknown = false;
     std::optional<ApiResponse> refusal;
   };
+  const RouteAccess& access_of(const Route& route) const {
+    return route.id == RouteId::kMetrics ? metrics_access_ : route.access;
+  }
   AuthResult authorise(const Route& route, ApiRequest& request) const;
   AuthResult authorise_edge_certificate(ApiRequest& request) const;
   // Authenticates the request by its bearer token or session cookie.
@@ -57,6 +62,7 @@ class ApiDispatcher {
   ApiRateLimiter& rates_;
   const RouteHandlerTable handlers_;
   const ConsoleSessions* const sessions_;
+  RouteAccess metrics_access_;
   std::array<std::uint64_t, 6> response_counts_{};
 };
 

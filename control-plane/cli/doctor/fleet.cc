@@ -11,7 +11,7 @@ namespace meridian::doctor {
 namespace {
 
 Result<std::vector<ControlNodeStatus>> probe_nodes(const std::vector<std::string>& urls,
-                                                   const TlsClientOptions& trust) {
+                                                   const TlsClientOptions& trust, const std::string& token) {
   auto tls = TlsClientContext::create(trust);
   if (!tls) return Failure(tls.error());
   std::vector<ServerProbeRequest> probes;
@@ -19,14 +19,22 @@ Result<std::vector<ControlNodeStatus>> probe_nodes(const std::vector<std::string
     auto server = http::parse_server_url(url, url.starts_with("https://") ? *tls : nullptr);
     if (!server) return Failure(server.error());
     probes.push_back({*server, "/readyz"});
-    probes.push_back({*std::move(server), "/metrics"});
+    probes.push_back({*server, "/metrics"});
+    probes.push_back({.server = *std::move(server), .target = "/metrics", .token = token});
   }
   auto answers = probe_servers(probes, {});
   if (!answers) return Failure(answers.error());
   std::vector<ControlNodeStatus> nodes;
   for (std::size_t i = 0; i < urls.size(); ++i)
-    nodes.push_back({urls[i], std::move((*answers)[2 * i]), std::move((*answers)[2 * i + 1])});
+    nodes.push_back({urls[i], std::move((*answers)[3 * i]), std::move((*answers)[3 * i + 2]),
+                     (*answers)[3 * i + 1].is_ok()});
   return nodes;
+}
+
+// The token of a name server has a pseudo-site.
+bool is_token_of_sites(const wire::Json& token) {
+  const wire::Json* const sites = token.find("sites");
+  return sites != nullptr && !sites->items().empty() && sites->items().front().text() != "*name-server";
 }
 
 // Returns the edges' admin URLs by edge name, from the Prometheus target list.
@@ -93,7 +101,7 @@ Result<void> probe_edges(const std::map<std::string, std::string>& urls, const s
 Result<FleetStatus> collect_fleet_status(const std::vector<std::string>& urls, const TlsClientOptions& trust,
                                          const FleetApiCallbacks& calls) {
   FleetStatus fleet;
-  auto nodes = probe_nodes(urls, trust);
+  auto nodes = probe_nodes(urls, trust, calls.token);
   if (!nodes) return Failure(nodes.error());
   fleet.nodes = *std::move(nodes);
   // No control node is reachable, so skip the API calls.
@@ -115,6 +123,8 @@ Result<FleetStatus> collect_fleet_status(const std::vector<std::string>& urls, c
     fleet.problems = *std::move(problems);
   }
   fleet.overview = *std::move(overview);
+  if (const auto tokens = calls.list("/v1/tokens", "tokens"))
+    fleet.has_site_tokens = std::any_of(tokens->begin(), tokens->end(), is_token_of_sites);
   for (wire::Json& record : *edges) {
     FleetEdgeStatus& edge = fleet.edges.emplace_back();
     edge.name = json_member_text(record, "name");

@@ -19,12 +19,14 @@ struct FleetApiCallbacks {
   std::function<Result<wire::Json>(const std::string& target)> get;
   // Fetches all pages of a list. `name` is the JSON member that holds the items.
   std::function<Result<std::vector<wire::Json>>(const std::string& target, std::string_view name)> list;
+  std::string token = {};  // for requests to each single node
 };
 
 struct ControlNodeStatus {
   std::string url = {};
   ProbeResponse ready = {};    // response to GET /readyz
   ProbeResponse metrics = {};  // response to GET /metrics
+  bool has_public_metrics = false;
 };
 
 struct FleetEdgeStatus {
@@ -41,6 +43,7 @@ struct FleetStatus {
   std::string api_error = {};  // error from the control plane API; if set, `edges` and `overview` are empty
   std::vector<FleetEdgeStatus> edges = {};
   wire::Json overview = {};
+  bool has_site_tokens = false;             // known only to an administrator
   std::optional<wire::Json> problems = {};  // GET /v1/problems; nullopt if the node's release lacks the route
 };
 

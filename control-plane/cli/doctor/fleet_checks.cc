@@ -176,6 +176,18 @@ void check_certificates(const FleetStatus& fleet, DiagnosticFindings& to) {
   }
 }
 
+void check_public_metrics(const FleetStatus& fleet, DiagnosticFindings& to) {
+  std::vector<std::string> urls;
+  for (const ControlNodeStatus& node : fleet.nodes) {
+    if (node.has_public_metrics) urls.push_back(node.url);
+  }
+  if (urls.empty() || !fleet.has_site_tokens) return;
+  to.add_warning(
+      "/metrics needs no token at " + join_first_few_names(urls),
+      "The owner of one site can read the names and problems of all sites.",
+      "Give Prometheus a viewer's token, then set `strict_access: true` in each node's file and restart it.");
+}
+
 // Reports the problems in each edge's own /readyz status.
 void check_edge_statuses(const FleetStatus& fleet, DiagnosticFindings& to) {
   for (const FleetEdgeStatus& edge : fleet.edges) {
@@ -201,6 +213,7 @@ constexpr FleetDiagnosticCheck kFleetChecks[] = {
     {"configuration", check_configuration},
     {"versions", check_versions},
     {"clocks", check_clocks},
+    {"public-metrics", check_public_metrics},
     {"certificates", check_certificates},
     {"edge-status", check_edge_statuses},
 };

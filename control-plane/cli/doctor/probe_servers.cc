@@ -61,6 +61,7 @@ class RunningProbe {
     client_ = std::make_unique<http::HttpClient>(loop_, resolver_, probe_.server);
     http::ClientRequest request;
     request.target = probe_.target;
+    if (!probe_.token.empty()) http::append_field(request.fields, "Authorization", "Bearer " + probe_.token);
     request.timeout_ms = request.idle_timeout_ms = kProbeTimeoutMs;
     http::HttpClient::StreamHandlers handlers;
     handlers.on_head = [this, sent_ms = loop_.clock().wall_ms()](const http::ResponseHead& head) {

@@ -16,6 +16,7 @@ struct ServerProbeRequest {
   std::string target = {};       // request target of the probe's GET request; "" means only open a connection
   std::string socket_path = {};  // if set, only connect to this Unix socket, and ignore `server`
   bool is_quic = false;          // if true, only test whether a QUIC server answers at the UDP port
+  std::string token = {};        // bearer token of the GET request
 };
 
 struct ProbeResponse {

@@ -27,7 +27,8 @@ Result<void> examine_fleet(const std::string& login_path, doctor::DoctorReport& 
       [&](const std::string& target) { return (*session)->request_json("GET", target); },
       [&](const std::string& target, std::string_view name) {
         return (*session)->fetch_all_pages(target, name);
-      }};
+      },
+      login->token};
   return doctor::diagnose_fleet(login->servers, trust, calls, to);
 }
 

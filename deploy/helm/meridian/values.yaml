@@ -123,7 +123,8 @@ networkPolicy: { enabled: true, monitoringNamespace: monitoring }
 
 monitoring:
   # These two need the Prometheus Operator. `labels` are those by which your Prometheus selects them.
-  serviceMonitors: { enabled: false, labels: {}, interval: 15s }
+  # `tokenSecret` names a Secret whose key `token` is a viewer's token. Nodes with `control.config.strict_access` need it.
+  serviceMonitors: { enabled: false, labels: {}, interval: 15s, tokenSecret: "" }
   rules: { enabled: false, labels: {} }
   # One ConfigMap for each dashboard, for Grafana's sidecar.
   dashboards: { enabled: false, labels: { grafana_dashboard: "1" }, annotations: {} }

@@ -18,6 +18,9 @@ spec:
       {{- if eq $component "control" }}
       port: api
       scheme: https
+      {{- with $monitoring.serviceMonitors.tokenSecret }}
+      authorization: { type: Bearer, credentials: { name: {{ quote . }}, key: token } }
+      {{- end }}
       tlsConfig:
         ca: { secret: { name: {{ include "meridian.controlTlsSecret" $ | quote }}, key: ca.crt } }
         serverName: {{ include "meridian.name" $ }}-control.{{ $.Release.Namespace }}.svc
