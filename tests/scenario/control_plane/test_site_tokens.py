@@ -79,7 +79,7 @@ def test_a_followed_log_has_only_the_purges_of_the_site(control):
 @pytest.mark.parametrize("is_away", [False, True], ids=["edge follows", "edge is away"])
 def test_a_flood_of_purges_leaves_other_sites_cached(control, start, app, tmp_path, token_file, is_away):
     """The flood exceeds the edge's index, and the bytes of purges that the node and the edge's journal keep."""
-    node = control()
+    node = control(config="command_timeout: 1m\n")  # A sanitized node on a busy machine needs more than 8 s for a batch.
     admin = Purger(node, node.admin())
     tenant = Purger(node, node.ask("POST", "/v1/tokens", {"name": "ci", "role": "purger", "sites": ["blog"]}, admin.token)[1]["token"])
     file = tmp_path / "edge.yaml"

@@ -76,6 +76,7 @@ def test_lab_that_does_not_start_is_an_error(tmp_path):
 
 @needs_lab
 @pytest.mark.skipif(os.environ.get("MERIDIAN_SOAK") != "1", reason="takes ten minutes; set MERIDIAN_SOAK=1")
+@pytest.mark.timeout(3600)
 def test_fleet_of_the_guide_survives_every_failure(tmp_path):
     fleet = re.search(r"```yaml\n(.*?)```", section("start/drill.md", "Describe a fleet"), re.S)[1]
     done = drill_all(tmp_path, fleet, "--https", "--skip", "flap:eu", patience_s=3600)

@@ -86,7 +86,9 @@ def slow_origin(fleet):
     connection.request("PUT", "/faults", json.dumps({"faults": [{"name": "slow", "path": "/**", "delay": "2600ms"}]}))
     assert connection.getresponse().status == 200
     connection.close()
-    fleet.clients.keep_asking(fleet.everywhere(), "slow.test", "/_bytes/10?n={}", clients=100)
+    # A third of these clients would exceed the 30 connections of eu-2, which is another incident.
+    edges = [edge.address for name, edge in fleet.edges.items() if name != "eu-2"]
+    fleet.clients.keep_asking(edges, "slow.test", "/_bytes/10?n={}", clients=100)
     return "MeridianOriginSlow", {"site": "slow"}
 
 
