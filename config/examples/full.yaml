@@ -141,10 +141,11 @@ workers: 0
 # The cache that all sites share.
 cache:
   # Memory for cached responses, including their headers and overhead. The rest of the process needs
-  # memory in addition.
+  # memory in addition. The default is at most a quarter of the available memory.
   ram: 256MiB
   # Memory for responses that are being fetched and stored at this moment. When the memory is used
-  # up, further responses are sent to clients without being stored.
+  # up, further responses are sent to clients without being stored. The default is at most an eighth
+  # of the available memory.
   fills: 128MiB
   # Memory for the links from which the edge makes early hints, in addition to `ram`. When the
   # memory is used up, the edge forgets the least recently requested pages.
@@ -630,6 +631,14 @@ sites:
       # Whether the site's hosts must have a certificate. Turn it off for a site that only has
       # clients of plain HTTP.
       certificate: true
+    # With this block, even an empty one, edges connect only to public addresses for this site,
+    # whatever its host names resolve to. The key applies in the document of a fleet, and not in
+    # rules. See operate/tenants.md. Add it only when every node and edge runs a release that knows
+    # it.
+    # confine:
+    #   # Private or loopback networks to which edges may connect for this site, besides public
+    #   # addresses.
+    #   networks: [10.1.0.0/24]
     # Connections, timeouts and retries for the site's origins.
     upstream:
       # How an origin is chosen. `least-of-two`: the less busy of two random origins.
@@ -1490,7 +1499,8 @@ limits:
   # the connection is closed.
   tunnel_timeout: 1h
   # Client connections that may be open at the same time. Further connections are closed at once and
-  # counted. 0: as many as the limit on open files allows.
+  # counted. 0: as many as the limit on open files allows. With less than 4GiB of memory, the
+  # default is one for each 48KiB.
   connections: 0
   # Levels of ESI fragments that may include one another.
   esi_depth: 3
@@ -1533,9 +1543,10 @@ overload:
   lag: 50ms
   # Lag counts only while at least so many requests wait for a worker.
   queue: 200
-  # Memory that the process may use, with `cache.ram`. From 90 % of it the edge offers fewer
-  # streams, from 95 % it refuses misses, and from 99 % hits. 0: the memory of the machine or of the
-  # control group.
+  # Memory that the process may use, with `cache.ram`. From 85 % of it the cache shrinks, from 90 %
+  # the edge stores nothing and offers fewer streams, from 95 % it refuses misses, and from 99 %
+  # hits. The free memory of the machine and of the control group always counts too. With less than
+  # 4GiB at the start, default sizes are lower: see operate/capacity.md. 0: no further limit.
   memory: 0
   # Whether the edge acts on overload. Off: the edge only measures, for the metrics.
   enabled: true
@@ -1552,6 +1563,11 @@ reserve: 0.25
 # Unix sockets that a control plane may use as origins, each by its exact path. All others are
 # refused. Origins in this file are not checked.
 # allow_origin_sockets: [/run/app/http.sock]
+# Folders in which the fleet configuration may name files, after symbolic links and `..` are
+# resolved. `[]`: none. `{ secret: NAME }` needs no entry, and files named in this file are not
+# checked. For a new edge with `--join` the default is `/etc/meridian/files`. See
+# operate/tenants.md.
+# allow_files: [/etc/meridian/files]
 # How the edge resolves the host names of origins.
 resolver:
   # The DNS server to ask. Default: the servers in /etc/resolv.conf.
