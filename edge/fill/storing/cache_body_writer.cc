@@ -354,6 +354,11 @@ void CacheBodyWriter::store_partial_response(std::vector<SharedBytes> body) {
   scope_.limit_copy_from_peer(meta);
   const http::ContentRange& held = part.range;
   if (held.complete_length && held.range.first == 0 && held.range.size() == *held.complete_length) {
+    // The compressed copy is smaller, and has the tag that the origin will confirm.
+    const Ref<const Object> whole = context.store().find(hash_cache_key(key_), key_);
+    if (whole && context.store().check_purges(*whole).is_unpurged() &&
+        is_concurrent_compressed_copy(*whole, head.representation(), meta.response_time_s))
+      return context.counters().add(stats::kFills, stats::FillEnd::kNotStored);
     meta.status = 200;
     meta.flags = static_cast<std::uint16_t>(meta.flags & ~http::kStoredPartial);
     const std::string encoded_head = encode_stored_head(block, own, context.edge_name(), meta);

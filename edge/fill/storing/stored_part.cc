@@ -5,6 +5,7 @@
 
 #include "edge/store/stored_fields.h"
 #include "edge/store/stored_head.h"
+#include "edge/store/stored_object.h"
 #include "lib/http/caching/merge.h"
 
 namespace meridian::edge {
@@ -27,6 +28,16 @@ void append_bytes(const Object& stored, std::uint64_t at, std::uint64_t begin, s
 }
 
 }  // namespace
+
+bool is_concurrent_compressed_copy(const Object& stored, const representation::Representation& ranges,
+                                   std::int64_t received_s) {
+  if (stored.meta().status != 200 || (stored.meta().flags & kObjectVaryIndex) != 0 ||
+      stored.meta().response_time_s + 1 < received_s)
+    return false;
+  const representation::Representation held = StoredFields(stored, {}).representation();
+  return !held.coding.empty() && ranges.coding.empty() &&
+         compare(held, ranges) == representation::Sameness::kSameContent;
+}
 
 bool merge_partial_bodies(const Object& old, const http::FieldList& fields, std::uint64_t max_bytes,
                           PartialBody& part) {

@@ -7,6 +7,7 @@
 #include "lib/base/bytes.h"
 #include "lib/http/caching/range.h"
 #include "lib/http/message.h"
+#include "lib/representation/representation.h"
 
 namespace meridian::edge {
 
@@ -21,5 +22,9 @@ struct PartialBody {
 // Returns false, leaving `part` unchanged, if they cannot be combined or would exceed `max_bytes`.
 bool merge_partial_bodies(const Object& old, const http::FieldList& fields, std::uint64_t max_bytes,
                           PartialBody& part);
+
+// Returns true if `stored` has the content of plain `ranges` in a coding, and is at most a second older.
+bool is_concurrent_compressed_copy(const Object& stored, const representation::Representation& ranges,
+                                   std::int64_t received_s);
 
 }  // namespace meridian::edge

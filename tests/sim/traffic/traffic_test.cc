@@ -86,6 +86,8 @@ TEST(Traffic, KeepsTheRulesInRareSchedules) {
   Simulation simulation;
   // In the first three an owner pauses briefly. In the last its response expires between two slices.
   for (const std::uint64_t seed : {4009871U, 4010579U, 4012547U, 4014668U}) simulation.run(seed, false);
+  // A range of all plain bytes arrives just after the compressed body.
+  simulation.run(56478404389U, false);
   for (const auto& [kind, found] : simulation.report().violations)
     ADD_FAILURE() << kind << ", seed " << found.last_seed;
 }
