@@ -41,6 +41,21 @@ RE2::Options regex_options(std::int64_t max_bytes) {
   return options;
 }
 
+// Returns false if `text` lacks the start of an expression's required text, in any case.
+bool may_contain(std::string_view text, std::string_view required) {
+  if (required.size() < kIndexedBytes) return true;
+  required = required.substr(0, 16);
+  if (!spend_work(100 + text.size() / 8, kMatchingRegexes)) return false;
+  const auto is_same_byte = [](char a, char b) { return (a | 0x20) == (b | 0x20); };
+  for (const char first : {required[0], static_cast<char>(required[0] ^ 0x20)}) {
+    for (std::size_t at = text.find(first); at != std::string_view::npos && spend_work(16, kMatchingRegexes);
+         at = text.find(first, at + 1)) {
+      if (std::ranges::equal(text.substr(at, required.size()), required, is_same_byte)) return true;
+    }
+  }
+  return false;
+}
+
 re2::StringPiece to_piece(std::string_view text) { return {text.data(), text.size()}; }
 
 }  // namespace
@@ -85,10 +100,14 @@ Result<Regex> Regex::compile(std::string_view expression) {
 const RegexProfile& Regex::profile() const { return compiled_->profile; }
 
 bool Regex::spend_on_search(std::size_t bytes) const {
-  return spend_work(100 + profile().cost_per_byte * (bytes + 1), kMatchingRegexes);
+  return spend_work(100 + profile().search_cost.of_text(bytes), kMatchingRegexes);
 }
 
 bool Regex::matches(std::string_view text) const {
+  // In a long list, as of bots or referrers, nearly all expressions thus cost much less than their worst
+  // case.
+  constexpr std::size_t kShortTextBytes = 32;
+  if (text.size() > kShortTextBytes && !may_contain(text, profile().required_text)) return false;
   return spend_on_search(text.size()) &&
          compiled_->Match(to_piece(text), 0, text.size(), RE2::UNANCHORED, nullptr, 0);
 }
@@ -147,7 +166,7 @@ const std::string& Regex::expression() const { return compiled_->pattern(); }
 struct RegexSet::Automaton {
   explicit Automaton(std::int64_t max_bytes) : set(regex_options(max_bytes), RE2::UNANCHORED) {}
   RE2::Set set;
-  std::uint64_t cost_per_byte = 0;
+  RegexSearchCost cost;
   std::size_t begin = 0;  // the range of members in `set`
   std::size_t end = 0;
   bool is_compiled = false;
@@ -177,16 +196,10 @@ void RegexSet::find_indexed(std::string_view text, std::vector<std::uint32_t>& t
   }
   std::sort(used.begin(), used.end());
   used.erase(std::unique(used.begin(), used.end()), used.end());
-  const auto is_same_byte = [](char a, char b) { return (a | 0x20) == (b | 0x20); };
   for (const std::size_t slot : used) {
     for (const std::uint32_t index : slots_[slot]) {
       const Member& member = indexed_[index];
-      const std::string_view required = std::string_view(member.regex.profile().required_text).substr(0, 16);
-      if (!spend_work(2 * text.size(), kMatchingRegexes)) return;
-      if (std::search(text.begin(), text.end(), required.begin(), required.end(), is_same_byte) !=
-              text.end() &&
-          member.regex.matches(text))
-        to.push_back(member.number);
+      if (member.regex.matches(text)) to.push_back(member.number);
     }
   }
 }
@@ -204,13 +217,13 @@ RegexSet::RegexSet(std::vector<Member> members) : members_(std::move(members)) {
       const RegexProfile& each = members_[i].regex.profile();
       if (!spend_work(each.compile_cost, kCompilingRegexes)) return;
       sum.atoms += each.atoms;
-      sum.cost_per_byte += each.cost_per_byte;
+      sum.search_cost.add(each.search_cost);
     }
     auto automaton = std::make_shared<Automaton>(
         std::min(kMaxRegexSetBytes, 131'072 + 2048 * static_cast<std::int64_t>(sum.atoms)));
     automaton->begin = begin;
     automaton->end = end;
-    automaton->cost_per_byte = sum.cost_per_byte;
+    automaton->cost = sum.search_cost;
     bool is_complete = true;
     for (std::size_t i = begin; i < automaton->end && is_complete; ++i)
       is_complete = automaton->set.Add(members_[i].regex.expression(), nullptr) >= 0;
@@ -228,7 +241,7 @@ void RegexSet::find(std::string_view text, std::vector<std::uint32_t>& to) const
   if (!indexed_.empty()) find_indexed(text, to);
   if (automata_.empty()) return try_each(0, members_.size());
   for (const std::shared_ptr<const Automaton>& automaton : automata_) {
-    if (!spend_work(automaton->cost_per_byte * (text.size() + 1), kMatchingRegexes)) return;
+    if (!spend_work(automaton->cost.of_text(text.size()), kMatchingRegexes)) return;
     std::vector<int> found;
     RE2::Set::ErrorInfo error{RE2::Set::kNotCompiled};
     // A search that reports no members allocates nothing, and most searches find none.

@@ -91,7 +91,9 @@ std::string find_required_text(std::string_view text) {
 RegexProfile profile_regex(std::string_view expression) {
   RegexProfile profile;
   std::vector<RegexSize> groups(1);
-  RegexSize last;  // the operand of a following repetition
+  RegexSize last;    // the operand of a following repetition
+  RegexSize prefix;  // the part before the first loop, and outside any group that is still open
+  bool is_anchored = expression.starts_with('^') || expression.starts_with("(?i)^");
   for (std::string_view text = expression; !text.empty();) {
     const std::size_t counted = apply_counted_repetition(text, last);
     std::string_view token = text.substr(0, counted != 0 ? counted : length_of_regex_atom(text));
@@ -102,12 +104,16 @@ RegexProfile profile_regex(std::string_view expression) {
     }
     text.remove_prefix(token.size());
     profile.has_loop = profile.has_loop || token == "*" || token == "+" || token.ends_with(",}");
+    // The anchor may itself be repeated, or belong to only one alternative.
+    const bool repeats = counted != 0 || token == "*" || token == "?";
+    if (groups.size() == 1 && (token == "|" || (repeats && groups[0].atoms == 0))) is_anchored = false;
     if (counted != 0 || token.starts_with("(?") || token == "\\Q\\E") continue;
     if (token == "*" || token == "+" || token == "?") {
       last.add({1, kStateWeight, 1});
       continue;
     }
     groups.back().add(last);
+    if (!profile.has_loop) prefix = groups[0];
     const bool is_literal =
         token[0] == '\\' ? token.size() == 2 && !is_letter(token[1]) : token.find_first_of(".[") != 0;
     last = {token.size(), is_literal ? kLiteralWeight : kStateWeight + token.size()};
@@ -118,7 +124,9 @@ RegexProfile profile_regex(std::string_view expression) {
   }
   for (const RegexSize& group : groups) last.add(group);
   profile.atoms = last.atoms;
-  profile.cost_per_byte = kLiteralWeight + last.weight;
+  if (!is_anchored) prefix = {};
+  profile.search_cost = {kLiteralWeight + last.weight - prefix.weight, prefix.weight,
+                         prefix.weight * (prefix.atoms + 1)};
   profile.compile_cost = 4000 + 300 * last.atoms + 40 * last.optional * last.optional;
   // The parser builds the table of a Unicode class for each use.
   for (std::size_t i = 1; i < expression.size(); ++i)

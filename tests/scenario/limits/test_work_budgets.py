@@ -94,6 +94,16 @@ def test_thousands_of_expressions_match_a_long_path(edge, app):
     assert [served.get(f"/{LONG}/section-4321/a.{kind}").status for kind in ("jpg", "png")] == [204, 200]
 
 
+@pytest.mark.bulk
+def test_long_lists_of_referrers_and_redirects_serve_long_requests(edge, app):
+    app.say("*", Say(200))
+    rules = [{"when": {"header": [rf"Referer=~*\bbest\-seo{i}x{j}\.com\b" for j in range(50)]}, "deny": 403} for i in range(140)]
+    rules += [{"path": rf"~*^/(en|de|fr)/(product-{i}|item)/([\w-]+)/?$", "redirect": "/new/{1}"} for i in range(500)]
+    served = edge(app, lines({"rules": rules}))
+    assert [served.get("/", {"Referer": f"https://{host}/?id=" + "Cj0KCQb" * 280}).status for host in ("a.test", "Best-SEO139x7.com")] == [200, 403]
+    assert [served.get(start + "red-shoe" * 250).status for start in ("/shop/", "/de/product-77/")] == [200, 302]
+
+
 def cap(process, seconds, mebibytes):
     """Lets the process use so much more processor time and memory. The kernel ends it beyond that."""
     fields = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rsplit(")", 1)[1].split()

@@ -31,11 +31,14 @@ TEST(RegexSet, IndexAgreesWithMatchingOneByOne) {
     }
     const RegexSet set(members);
     for (int i = 0; i < 100; ++i) {
-      const std::string text = join(of_text);
+      // matches() first searches a long text for the required literal, and match() does not.
+      const std::string text = join(of_text) + std::string(i % 2 == 0 ? 0 : 40, 'x');
+      std::vector<std::string_view> groups;
       std::vector<std::uint32_t> found;
       set.find(text, found);
       for (const auto& [regex, number] : members) {
-        const int expected = regex.matches(text) ? 1 : 0;
+        const int expected = regex.match(text, groups) ? 1 : 0;
+        ASSERT_EQ(regex.matches(text), expected == 1) << regex.expression() << " " << text;
         ASSERT_EQ(std::ranges::count(found, number), expected) << regex.expression() << " " << text;
         if (regex.profile().required_text.size() >= 4) indexed_matches += expected;
       }
@@ -53,6 +56,16 @@ TEST(Regex, ReplacesEmptyAndAdjacentMatches) {
   EXPECT_EQ(replace("^a", "aaa"), "<a>aa");
   EXPECT_EQ(replace("a", "aab"), "<a><a>b");
   EXPECT_EQ(replace(".*", ""), "<>");
+}
+
+TEST(Regex, OnlyAnAnchoredPrefixIsCheapForLongTexts) {
+  const auto cost = [](std::string_view expression) {
+    return profile_regex(expression).search_cost.of_text(100'000);
+  };
+  EXPECT_LT(cost("^.{100}x"), 1'000'000U);
+  for (const char* const expression : {".{100}x", "^a|.{100}x", "^?.{100}x", "^{0}.{100}x", "^.*.{100}x",
+                                       "^(.{100})+x", "^.{1,}.{100}x", "(?m)^.{100}x"})
+    EXPECT_GT(cost(expression), 80'000'000U) << expression;
 }
 
 TEST(Regex, RepetitionCostsWorkInEverySpelling) {
