@@ -138,7 +138,7 @@ void append_link_part(TemplateValue value, std::size_t begin, std::string& to) {
     if (value.kind != ValueKind::kPath && (!has_name || is_among(url.back(), "/.-:")))
       return percent_encode_except(":[]", value, to);
     if (value.text[0] != '/') to += '/';
-    percent_encode_except(is_path ? "/%!$&'()*+,;=:@" : "/%!$&'()*+,;=:@?", value, to);
+    percent_encode_except(is_path ? "/%!$&'()*+,;=:@" : "/%!$&'()*+,;=:@?#", value, to);
   } else if (is_path && (url.empty() || url == "/")) {
     if (url.empty()) to += '/';
     value.text.remove_prefix(std::min(value.text.find_first_not_of('/'), value.text.size()));
@@ -320,6 +320,8 @@ void ValueEscaper::append(const TemplateValue& value) {
   // Some places search the text so far.
   const std::size_t searched = place_ < kText ? to_.size() - begin_ : 0;
   if (!spend_work(100 + searched + kWorkPerOutputByte * value.text.size(), "expanding a template")) return;
+  if ((place_ == kHeader || place_ == kParameters) && std::ranges::all_of(value.text, is_ascii_alnum))
+    return static_cast<void>(to_.append(value.text));
   switch (place_) {
     case kUrl:
       return append_url_part({value.text, value.kind}, begin_, to_);

@@ -196,6 +196,11 @@ void Request::resume(Step step) {
   is_running_ = false;
 }
 
+Step Request::reject_over_budget(Step next) {
+  if (next == Step::kFinish || next == Step::kWait) return next;
+  return rejection_.reject(400, config::request_budget_error(request_state_.work));
+}
+
 void Request::abort_invalid_transition(Step to) {
   is_running_ = false;
   deferred_step_ = Step::kWait;

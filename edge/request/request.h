@@ -67,9 +67,9 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   template <class Run>
   Step within_budget(const Run& run) {
     const Step next = request_state_.work.run(run);
-    if (!request_state_.work.is_exceeded() || next == Step::kFinish || next == Step::kWait) return next;
-    return rejection_.reject(400, config::request_budget_error(request_state_.work));
+    return request_state_.work.is_exceeded() ? reject_over_budget(next) : next;
   }
+  [[gnu::cold, gnu::noinline]] Step reject_over_budget(Step next);
 
   Step choose_site();
   Step wait_for_missing_purges();

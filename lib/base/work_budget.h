@@ -40,7 +40,7 @@ class WorkBudget {
   }
 
   // `activity` is a string literal such as "matching patterns". Returns false if the budget is exceeded.
-  bool spend(std::uint64_t units, const char* activity) {
+  [[gnu::always_inline]] bool spend(std::uint64_t units, const char* activity) {
     if (is_exceeded()) return false;
     if (units > limit_ - spent_) return exceed(activity);
     spent_ += units;
@@ -69,7 +69,7 @@ class WorkBudget {
 inline constexpr std::uint64_t kWorkPerOutputByte = 64;
 
 // Spends from the current budget, if there is one. Returns false if it is exceeded.
-inline bool spend_work(std::uint64_t units, const char* activity) {
+[[gnu::always_inline]] inline bool spend_work(std::uint64_t units, const char* activity) {
   return WorkBudget::current() == nullptr || WorkBudget::current()->spend(units, activity);
 }
 inline bool is_over_budget() {

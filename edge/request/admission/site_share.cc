@@ -50,8 +50,8 @@ bool SiteShare::begin_forwarding() {
 }
 
 void SiteShare::count_origin_socket() {
+  if (request_state_.view->table->size() == 1 || !is_forwarded_ || has_origin_socket_) return;
   const upstream::UpstreamGroupOptions& origins = request_state_.site->origin_options;
-  if (!is_forwarded_ || has_origin_socket_) return;
   std::uint64_t& sockets = site_load().connections().origin_sockets;
   // Further fetches wait in the origin's queue or share an HTTP/2 connection.
   std::uint64_t most = origins.http2 ? 0 : origins.connections * origins.targets.size();
