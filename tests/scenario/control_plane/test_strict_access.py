@@ -11,7 +11,7 @@ from test_join import fleet  # noqa: F401 - a fixture
 
 
 def ask(fleet, target, token=None, body=None, data="made/control"):
-    connection = http.client.HTTPSConnection(*fleet.node.address(), timeout=PATIENCE_S, context=context_of(fleet.folder / data / "ca.pem"))
+    connection = http.client.HTTPSConnection("127.0.0.1", fleet.port, timeout=PATIENCE_S, context=context_of(fleet.folder / data / "ca.pem"))
     connection.request("POST" if body else "GET", target, body and json.dumps(body), {"Authorization": f"Bearer {token}"} if token else {})
     response = connection.getresponse()
     text = response.read().decode()
@@ -37,7 +37,7 @@ def test_who_reads_metrics(fleet, settings, statuses):
 
 
 def test_a_new_fleet_is_strict(fleet):
-    fleet.node = fleet.run("meridian-control", "init", "--listen", "127.0.0.1:0", "--data", "new")
+    fleet.node = fleet.run("meridian-control", "init", "--listen", f"127.0.0.1:{fleet.port}", "--data", "new")
     fleet.node.wait_for("meridian-dns --join")
     assert ask(fleet, "/metrics", data="new")[0] == 401
 

@@ -51,7 +51,8 @@ class Fleet:
         if name == "eu-2":
             tls = f', {{ address: "127.0.0.2:0", tls: {{ certificate: {self.certificate}, key: {self.key} }} }}'
             ssd = f", ssd: {{ path: {data}, size: 64MiB, admission: all }}"
-        sites = ", ".join(f'{{ name: {site}, hosts: [{site}.test], origins: [ {{ url: "{origin.url}" }} ] }}'
+        # A site that may be shed gets 503 before the edge reaches its limit of connections, which is another incident.
+        sites = ", ".join(f'{{ name: {site}, shed: false, hosts: [{site}.test], origins: [ {{ url: "{origin.url}" }} ] }}'
                           for site, origin in self.origins.items())
         file.write_text(
             f'listen: [ {{ address: "127.0.0.1:0" }}{tls} ]\nadmin: {{ address: "127.0.0.1:0" }}\nworkers: 1\n'

@@ -4,6 +4,7 @@ younger. An edge that says to have applied the purge and serves the old all the 
 import json
 import re
 import signal
+import socket
 import threading
 
 import pytest
@@ -102,10 +103,15 @@ def test_an_edge_that_serves_the_old_is_found_out(fleet, app, scripted, fields, 
     assert {name: each["serves"] for name, each in served.items()} == {"fra-1": "younger", "nyc-1": "younger", "liar": serves}
 
 
-def test_an_edge_that_is_gone_is_named(fleet, app, meridian):  # noqa: F811
+def test_an_edge_that_is_gone_is_named(fleet, app, meridian, request):  # noqa: F811
     app.say("/a", Say(200, LONG, "new"))
     fleet.edges["nyc-1"].process.signal(signal.SIGKILL)
     fleet.edges["nyc-1"].process.wait()
+    # Otherwise a server of another test could take the port, and answer.
+    holder = socket.socket()
+    request.addfinalizer(holder.close)
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    holder.bind(fleet.edges["nyc-1"].address)
     # The time limit ends the wait for nyc-1, and on a slow machine that for the others too. With one key it stays one purge.
     for _ in tries(lambda: f"fra-1 or the node did not answer in time: {done}"):
         done = meridian("purge", "--url", URL, "--verify", "--timeout", "3s", "--key", "gone")
