@@ -14,6 +14,7 @@
 #include "config/fleet/recent_fleet_configs.h"
 #include "config/fleet/site_resources.h"
 #include "config/load/incremental_site_reader.h"
+#include "config/load/load_memory_guard.h"
 #include "config/load/site_parse_cache.h"
 #include "config/schema/fleet_tables.h"
 #include "config/schema/site_overrides.h"
@@ -219,7 +220,10 @@ Result<std::shared_ptr<const FleetConfig>> parse_or_reuse_fleet_config(std::stri
     parsed->name = name;
     parsed->warnings = collect_rule_warnings(parsed->config.sites, problems);
     entry = std::move(parsed);
-    if (!is_recent && entry->config.sites.size() >= process_site_parse_cache().min_sites()) recent.add(entry);
+    // An edge must not keep a version that it has refused.
+    if (!is_recent && !LoadMemoryGuard::is_active() &&
+        entry->config.sites.size() >= process_site_parse_cache().min_sites())
+      recent.add(entry);
   }
   warnings = entry->warnings_named(name);
   return std::shared_ptr<const FleetConfig>(entry, &entry->config);

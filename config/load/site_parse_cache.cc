@@ -31,6 +31,12 @@ void SiteParseCache::add_generation(std::shared_ptr<const Generation> generation
   generations_[0].swap(generation);  // so that the oldest one is destroyed after the lock is released
 }
 
+void SiteParseCache::clear() {
+  Generations removed;  // destroyed after the lock is released
+  const MutexLock lock(mutex_);
+  removed.swap(generations_);
+}
+
 SiteParseCache& process_site_parse_cache() {
   static SiteParseCache cache;
   return cache;

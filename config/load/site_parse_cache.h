@@ -50,6 +50,7 @@ class SiteParseCache {
   Generations generations_like(const Generation& next) const EXCLUDES(mutex_);
   // Replaces the older generation. `parsed` of the new one's sites were not in the cache.
   void add_generation(std::shared_ptr<const Generation> generation, std::size_t parsed) EXCLUDES(mutex_);
+  void clear() EXCLUDES(mutex_);
   // Returns the sum of `parsed` over all generations.
   std::size_t parsed_site_count() const { return parsed_sites_.load(std::memory_order_relaxed); }
 

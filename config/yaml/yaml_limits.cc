@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "config/load/load_memory_guard.h"
 #include "config/schema/values.h"
 
 namespace meridian::config {
@@ -30,6 +31,10 @@ LimitExceeded too_deep(FilePosition place) {
 
 LimitExceeded too_many_values(FilePosition place) {
   return {place, "up to here the file has more values than allowed: " + std::to_string(kMaxValues)};
+}
+
+void require_parser_memory(std::size_t bytes) {
+  if (!LoadMemoryGuard::may_allocate(bytes)) throw LimitExceeded{{}, LoadMemoryGuard::kMessage};
 }
 
 // Stream buffer that limits how far yaml-cpp reads ahead, to bound its memory use.
@@ -72,6 +77,7 @@ class LookaheadGuard final : public std::streambuf {
     char* const begin = text_.data() + offset_;
     const std::size_t size = std::min(kChunkBytes, text_.size() - offset_);
     inspect_all({begin, size});
+    require_parser_memory(32 * size);  // for queued tokens
     offset_ += size;
     setg(begin, begin, begin + size);
     return traits_type::to_int_type(*begin);
@@ -100,6 +106,7 @@ class LookaheadGuard final : public std::streambuf {
 class DocumentBounds final : public YAML::EventHandler {
  public:
   explicit DocumentBounds(LookaheadGuard& input) : input_(input) {}
+  std::size_t value_count() const { return total_.values; }
 
   void OnDocumentStart(const YAML::Mark& mark) override {
     if (++documents_ > 1)
@@ -307,6 +314,10 @@ YAML::Node load_yaml_within_limits(std::string_view text, Diagnostics& problems)
     YAML::Parser parser(stream);
     DocumentBounds bounds(input);
     parser.HandleNextDocument(bounds);
+    // Building the nodes cannot be interrupted. The count includes the values of aliases, which need no
+    // nodes.
+    constexpr std::size_t kNodeBytes = 600;
+    require_parser_memory(kNodeBytes * std::min(bounds.value_count(), text.size() / 2) + 2 * text.size());
     YAML::Node document = YAML::Load(copy);
     if (!document.IsMap() && !document.IsSequence()) return document;
     // Avoid YAML::LoadAll: it loops forever on some inputs, such as a leading comma.

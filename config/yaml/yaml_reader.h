@@ -12,6 +12,7 @@
 
 #include "config/fleet/secret_references.h"
 #include "config/load/diagnostics.h"
+#include "config/load/load_memory_guard.h"
 #include "config/schema/site_overrides.h"
 #include "config/schema/tables.h"
 #include "config/schema/values.h"
@@ -155,6 +156,12 @@ class YamlMappingReader {
     const std::string folder = state_.folder;
     std::size_t i = 0;
     for (const YAML::Node& member : node) {
+      // A rule has the settings of a whole site, and a full vector moves all its members.
+      const std::size_t moved_bytes = to.size() == to.capacity() ? to.size() * sizeof(Struct) : 0;
+      if (!LoadMemoryGuard::may_allocate(2 * sizeof(SiteConfig) + moved_bytes)) {
+        state_.problems.add_error(path, LoadMemoryGuard::kMessage);
+        break;
+      }
       Struct& made = to.emplace_back();
       if constexpr (std::is_same_v<Struct, SiteConfig>) {
         apply_site_defaults(made);

@@ -89,10 +89,12 @@ std::optional<std::string> read_whole_file(ssd::Disk& disk, const std::string& p
 Result<config::EdgeConfig> FleetConfigLoader::merge_with_local_config(
     const config::EdgeConfig& own, const DesiredFleetConfig& overlay,
     std::vector<std::string>* warnings) const {
+  config::LoadMemoryGuard guard(memory_check_);
   config::EdgeConfig local = own;
   local.region = overlay.region;
   Result<config::EdgeConfig> config = config::build_effective_edge_config(
       local, *overlay.fleet_config.text, name_of_version(overlay), overlay.self, overlay.members, warnings);
+  if (guard.is_exhausted()) return config::LoadMemoryGuard::failure();
   if (config) config->version = own.version + "+" + std::to_string(overlay.fleet_config.version);
   return config;
 }
@@ -100,7 +102,10 @@ Result<config::EdgeConfig> FleetConfigLoader::merge_with_local_config(
 PreparedConfig FleetConfigLoader::prepare(std::shared_ptr<const DesiredFleetConfig> overlay) {
   PreparedConfig prepared = [&] {
     const MutexLock lock(read_mutex_);
-    return PreparedConfig{std::move(overlay), ++reads_, load_local_()};
+    config::LoadMemoryGuard guard(memory_check_);
+    Result<config::EdgeConfig> local = load_local_();
+    if (guard.is_exhausted()) local = config::LoadMemoryGuard::failure();
+    return PreparedConfig{std::move(overlay), ++reads_, std::move(local)};
   }();
   if (prepared.local && prepared.overlay != nullptr)
     prepared.merged = merge_with_local_config(*prepared.local, *prepared.overlay, &prepared.warnings);
@@ -137,7 +142,22 @@ Result<config::EdgeConfig> FleetConfigLoader::load_effective_config() {
 }
 
 bool FleetConfigLoader::add_rejected_access_rules(config::EdgeConfig& to) const {
-  return refused_ != nullptr && config::add_access_requirements(*refused_->fleet_config.text, to);
+  if (refused_ == nullptr) return false;
+  config::LoadMemoryGuard guard(memory_check_);
+  const bool has_added = config::add_access_requirements(*refused_->fleet_config.text, to);
+  if (guard.is_exhausted())
+    process_logger().error(name_of_version(*refused_) +
+                           " is too large to read, so this edge cannot enforce any new `require` in it");
+  return has_added;
+}
+
+bool FleetConfigLoader::reject_stored_version(const Error& reason) {
+  if (current_ == nullptr) return false;
+  const std::shared_ptr<const DesiredFleetConfig> stored = std::exchange(current_, nullptr);
+  if (refused_ == nullptr) refused_ = stored;
+  process_logger().error("the stored " + name_of_version(*stored) + " is refused: " + reason.context);
+  publish_status(wire::RejectedConfigVersion{stored->fleet_config.version, reason.context});
+  return true;
 }
 
 // Reads a stored fleet configuration. Returns nullptr if the file is missing, empty or damaged.
@@ -157,7 +177,9 @@ void FleetConfigLoader::restore_from_disk(const config::EdgeConfig& own) {
   // Ignore a stored version that is damaged or conflicts with the local file; the control plane will send a
   // new version.
   if (stored == nullptr) return;
-  if (merge_with_local_config(own, *stored)) {
+  // After a lack of memory, the caller decides whether to start without the version.
+  if (const auto merged = merge_with_local_config(own, *stored);
+      merged || merged.error().context == config::LoadMemoryGuard::kMessage) {
     current_ = std::move(stored);
     publish_status(std::nullopt);
   } else if (refused_ == nullptr) {

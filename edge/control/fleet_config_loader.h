@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "config/load/load_memory_guard.h"
 #include "config/schema/edge_config.h"
 #include "edge/control/fleet_config_tracker.h"
 #include "edge/tiers/ssd/disk.h"
@@ -40,6 +41,10 @@ class FleetConfigLoader {
   // `own` is a callback that loads the edge's local configuration file.
   FleetConfigLoader(ssd::Disk& disk, Load own) : disk_(disk), load_local_(std::move(own)) {}
 
+  // Limits the memory of all loads. Call this before the first one.
+  void set_memory_check(config::LoadMemoryGuard::Check check) { memory_check_ = std::move(check); }
+  // Treats the version that was restored at startup as rejected. Returns false if there is none.
+  bool reject_stored_version(const Error& reason);
   // Reads the local file and merges `overlay`, which may be nullptr, into it. Thread-safe.
   PreparedConfig prepare(std::shared_ptr<const DesiredFleetConfig> overlay) EXCLUDES(read_mutex_);
   // Calls `reload`, in which the functions below use `prepared` instead of doing the same work again. They
@@ -85,6 +90,7 @@ class FleetConfigLoader {
   void publish_status(std::optional<wire::RejectedConfigVersion> refused) EXCLUDES(mutex_);
 
   ssd::Disk& disk_;
+  config::LoadMemoryGuard::Check memory_check_;
   // Serializes the calls of `load_local_`, and is held for their duration.
   Mutex read_mutex_;
   const Load load_local_;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "lib/http/text/regex_memory.h"
 #include "lib/net/socket/tcp_path.h"
 
 namespace meridian::edge::limits {
@@ -56,13 +57,45 @@ MemoryPressure MemoryMonitor::check() {
   return release_memory();
 }
 
-MemoryPressure MemoryMonitor::release_memory() {
+bool MemoryMonitor::try_free(double bytes) {
+  // This ignores `overload.memory`, or the edge could refuse the reload that raises it.
+  const auto missing_bytes = [&] {
+    return bytes - MemoryPressure::of(probe_->sample(), budget_bytes_, 0)
+                       .bytes_until(MemoryPressure::kStopStoringFrom);
+  };
+  if (!is_enabled_ || missing_bytes() <= 0) return true;
+  MutexLock lock(mutex_);
+  // The cache is not evicted in vain. Its objects take somewhat more memory than it counts.
+  if (missing_bytes() <= 1.25 * static_cast<double>(cache_.held_bytes()))
+    release_memory(bytes);
+  else
+    http::RegexMemory::evict_programs();
+  return missing_bytes() <= 0;
+}
+
+// Compiling again is costly, so under constant pressure this evicts only after growth or a long pause.
+void MemoryMonitor::evict_regexes_if_due() {
+  constexpr std::int64_t kPauseNs = 10'000'000'000;
+  const auto other_bytes = [this] {
+    return static_cast<double>(probe_->sample().process_bytes) - static_cast<double>(cache_.held_bytes());
+  };
+  const double now_bytes = other_bytes();
+  least_other_bytes_ = std::min(least_other_bytes_, now_bytes);
+  const bool has_grown = now_bytes - least_other_bytes_ > static_cast<double>(budget_bytes_.load()) / 32;
+  if ((!has_grown && clock_.mono_ns() < next_eviction_ns_) || !http::RegexMemory::evict_programs()) return;
+  trim_heap(0);
+  least_other_bytes_ = other_bytes();
+  next_eviction_ns_ = clock_.mono_ns() + kPauseNs;
+}
+
+MemoryPressure MemoryMonitor::release_memory(double wanted_bytes) {
+  evict_regexes_if_due();
   trim_heap(measure().deficit_bytes > 0 ? 0 : 20);
   const MemoryPressure pressure = measure();
-  if (pressure.ratio < MemoryPressure::kShrinkCacheFrom) return pressure;
+  if (pressure.bytes_until(MemoryPressure::kShrinkCacheFrom) > wanted_bytes) return pressure;
   const std::uint64_t before = capacity_bytes_;
   set_cache_capacity(static_cast<double>(std::min(before, cache_.held_bytes())) +
-                     pressure.bytes_until(MemoryPressure::kCacheTarget));
+                     pressure.bytes_until(MemoryPressure::kCacheTarget) - wanted_bytes);
   if (capacity_bytes_ == before) return pressure;
   trim_heap(0);
   return measure();

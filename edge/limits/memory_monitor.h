@@ -30,13 +30,17 @@ class MemoryMonitor {
   // Returns the present pressure, or none if `overload.enabled` is off. If it is high enough to affect
   // requests, this first shrinks the cache.
   MemoryPressure check() EXCLUDES(mutex_);
+  // Shrinks the caches if necessary. Returns true if `bytes` can then be allocated without affecting
+  // requests.
+  bool try_free(double bytes) EXCLUDES(mutex_);
   // Return values of the latest measurement.
   double usage() const { return usage_; }
   double spare_bytes() const { return spare_bytes_; }
 
  private:
   MemoryPressure measure();
-  MemoryPressure release_memory() REQUIRES(mutex_);
+  MemoryPressure release_memory(double wanted_bytes = 0) REQUIRES(mutex_);
+  void evict_regexes_if_due() REQUIRES(mutex_);
   void trim_heap(std::int64_t pause_factor) REQUIRES(mutex_);
   void set_cache_capacity(double bytes) REQUIRES(mutex_);
 
@@ -51,6 +55,9 @@ class MemoryMonitor {
   Mutex mutex_;
   std::uint64_t capacity_bytes_ GUARDED_BY(mutex_) = 0;
   std::uint64_t full_capacity_bytes_ GUARDED_BY(mutex_) = 0;
+  // The lowest use outside the cache that evict_regexes_if_due() has seen since it last evicted.
+  double least_other_bytes_ GUARDED_BY(mutex_) = 0;
+  std::int64_t next_eviction_ns_ GUARDED_BY(mutex_) = 0;
   std::int64_t trim_end_ns_ GUARDED_BY(mutex_) = 0;
   std::int64_t trim_duration_ns_ GUARDED_BY(mutex_) = 0;
 };

@@ -5,6 +5,7 @@
 #include "config/check/check.h"
 #include "config/derived/memory_budget.h"
 #include "lib/base/processors.h"
+#include "lib/http/text/regex_memory.h"
 
 namespace meridian::edge {
 
@@ -12,7 +13,10 @@ ConfigLoader::ConfigLoader(Load load_file, ActiveSites& sites, stats::ThreadCoun
     : fleet_(ssd::system_disk(), std::move(load_file)),
       sites_(sites),
       counters_(counters),
-      logger_(std::move(logger)) {}
+      logger_(std::move(logger)) {
+  // The checks of the first load compile expressions before the budget is known.
+  http::RegexMemory::set_permanent_allowance(MemoryProbe().sample().free_bytes / 8);
+}
 
 Result<config::EdgeConfig> ConfigLoader::load() {
   Result<config::EdgeConfig> config = fleet_.load_effective_config();
@@ -31,6 +35,7 @@ void ConfigLoader::apply_memory_budget(config::EdgeConfig& config) {
   if (is_first) available_bytes_ = config::available_memory_bytes(now, config.overload, predecessor_bytes_);
   const config::MemoryBudgetReport report =
       config::apply_memory_budget(config, {now.limit_bytes, available_bytes_, available_processors()});
+  http::RegexMemory::set_permanent_allowance(available_bytes_ / 8);
   if (is_first) logger_.info(report.summary);
   for (const std::string& warning : report.warnings) logger_.warning(warning);
 }

@@ -14,6 +14,7 @@ PurgeIndexOwner::PurgeIndexOwner(const std::shared_ptr<const SiteTable>& sites, 
       index_(PurgeIndex::Options{sites->config().cache.purge_records}),
       key_rules_(has_control_ ? sites->config().control->data_folder + "/sites" : std::string()) {
   index_.set_key_rules(std::make_shared<PurgeUrlMapper>(sites));
+  tables_ = {sites};
   set_upgrade_in_progress(is_upgrade, *sites);
 }
 
@@ -24,7 +25,23 @@ void PurgeIndexOwner::record_cache_key_rules(const SiteTable& sites) {
 
 void PurgeIndexOwner::set_sites(const std::shared_ptr<const SiteTable>& sites) {
   index_.set_key_rules(std::make_shared<PurgeUrlMapper>(sites));
+  earlier_tables_.swap(tables_);
+  tables_ = {sites};
   record_cache_key_rules(*sites);
+}
+
+void PurgeIndexOwner::add_equivalent_sites(const std::shared_ptr<const SiteTable>& sites) {
+  std::erase_if(tables_, [](const auto& table) { return table.expired(); });
+  tables_.emplace_back(sites);
+}
+
+void PurgeIndexOwner::release_unused_sites() {
+  std::int64_t holders = 0;
+  for (const auto& table : earlier_tables_) holders += table.use_count();
+  if (holders != 1) return;  // the index itself is one
+  earlier_tables_.clear();
+  // The index keeps the last two sets of rules, so this displaces the earlier one.
+  index_.set_key_rules(std::make_shared<PurgeUrlMapper>(tables_.front().lock()));
 }
 
 // Saves the cache key rules to their file. Does nothing while this process is the new process of an

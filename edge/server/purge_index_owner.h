@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "edge/purge/local_purge_applier.h"
 #include "edge/purge/purge_index.h"
@@ -35,6 +36,10 @@ class PurgeIndexOwner {
 
   PurgeIndex& index() { return index_; }
   LocalPurgeApplier& local_purges() { return local_purges_; }
+  // Records a table that has the cache key rules of the last set_sites().
+  void add_equivalent_sites(const std::shared_ptr<const SiteTable>& sites);
+  // Frees the table from before the last set_sites(), unless a request still makes keys by its rules.
+  void release_unused_sites();
 
  private:
   void save_cache_key_rules();
@@ -46,6 +51,8 @@ class PurgeIndexOwner {
   PurgeIndex index_;
   LocalPurgeApplier local_purges_{index_};
   CacheKeySchemeHistory key_rules_;
+  // The tables with the current and the previous cache key rules. The index holds the first of each.
+  std::vector<std::weak_ptr<const SiteTable>> tables_, earlier_tables_;
 };
 
 }  // namespace meridian::edge

@@ -47,14 +47,22 @@ Server::Server(EventLoop& main_loop, Load load, Logger logger)
       loader_(std::move(load), sites_, main_counters_, logger_),
       background_reader_(main_loop, loader_.fleet_config_loader(), sites_),
       announcer_(main_loop, logger_),
-      certificates_(certificate_store_, logger_) {}
+      certificates_(certificate_store_, logger_) {
+  loader_.fleet_config_loader().set_memory_check(config_memory_.load_check());
+}
 
 Result<std::unique_ptr<Server>> Server::start(EventLoop& main_loop, Load load, InheritedSockets inherited,
                                               Logger logger, PredecessorProcess* predecessor) {
   raise_descriptor_limit();
   auto server = std::unique_ptr<Server>(new Server(main_loop, std::move(load), std::move(logger)));
   if (predecessor != nullptr) server->loader_.set_predecessor_memory(predecessor->memory_bytes());
-  if (auto loaded = server->load_sites(); !loaded) return Failure(loaded.error());
+  Result<void> loaded = server->load_sites();
+  // Only a running edge can receive a smaller version. An upgrade fails instead, and the old process
+  // continues.
+  if (!loaded && loaded.error().context == config::LoadMemoryGuard::kMessage && inherited.empty() &&
+      server->loader_.fleet_config_loader().reject_stored_version(loaded.error()))
+    loaded = server->load_sites();
+  if (!loaded) return Failure(loaded.error());
   // Apply the persisted purges before any cache tier is opened.
   if (auto joined = server->join_fleet(!inherited.empty()); !joined) return Failure(joined.error());
   if (auto created = server->create_cache(); !created) return Failure(created.error());
@@ -73,6 +81,7 @@ Result<std::unique_ptr<Server>> Server::start(EventLoop& main_loop, Load load, I
 Result<void> Server::load_sites() {
   const auto loaded = loader_.load();
   if (!loaded) return Failure(loaded.error());
+  config::LoadMemoryGuard guard(config_memory_.load_check());
   if (auto opened = sites_.load_initial_site_table(*loaded); !opened) return opened;
   restart_check_ = std::make_unique<RestartRequiredCheck>(config());
   auto telemetry = RequestTelemetry::create(config(), main_counters_, logger_);
@@ -224,6 +233,7 @@ void Server::start_threads() {
       problems_);
   metrics_source_ = registry_->add_scrape_callback([this](stats::MetricSink& to) { report_metrics(to); });
   update_peers();
+  config_memory_.start(limits_->resource_monitor().memory(), *purges_);
   workers_->start(*listeners_->active_listeners());
   quic_port_retrier_ = std::make_unique<QuicPortRetrier>(main_loop_, sites_, *listeners_, *workers_);
   announcer_.set_workers_to_monitor(workers_for_address_lease(workers_->loops(), *counters_));
@@ -240,6 +250,7 @@ void Server::start_threads() {
 // missing.
 Server::~Server() {
   // 1. Stop the main-loop work that calls into the workers or writes to the SSD tier.
+  config_memory_.stop();
   metrics_source_.reset();
   problem_monitor_.reset();
   announcer_.stop_renewing_addresses();
@@ -283,6 +294,7 @@ Result<std::string> Server::reload_and_record_result() {
 Result<std::string> Server::try_reload() {
   auto loaded = loader_.load();
   if (!loaded) return Failure(loaded.error());
+  config::LoadMemoryGuard guard(config_memory_.load_check());
   auto table = sites_.build_site_table(*std::move(loaded));
   if (!table) return Failure(table.error());
   const config::EdgeConfig& next = (*table)->config();
@@ -331,6 +343,7 @@ std::string Server::commit_reload(std::shared_ptr<const SiteTable> table,
 Result<void> Server::replace_sites(const config::EdgeConfig& config) {
   auto table = sites_.build_site_table(config);
   if (!table) return Failure(table.error());
+  purges_->add_equivalent_sites(*table);
   sites_.replace_site_table(*std::move(table));
   workers_->set_site_table(sites_.site_table());
   update_peers();

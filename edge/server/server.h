@@ -20,6 +20,7 @@
 #include "edge/server/background_config_reader.h"
 #include "edge/server/bucket_credentials_reloader.h"
 #include "edge/server/config_loader.h"
+#include "edge/server/config_memory_limiter.h"
 #include "edge/server/geo_databases.h"
 #include "edge/server/graceful_shutdown.h"
 #include "edge/server/memory_trimmer.h"
@@ -151,6 +152,7 @@ class Server {
   stats::ThreadCounters& main_counters_;  // the main thread's counters
   ProblemList problems_{main_loop_.clock(), logger_};
   TrafficEvidence evidence_;
+  ConfigMemoryLimiter config_memory_{main_loop_};
   ActiveSites sites_;
   HealthProbeStatus probe_status_{sites_.metric_series()};
   ConfigLoader loader_;

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "config/derived/bucket_origins.h"
+#include "config/load/load_memory_guard.h"
 #include "config/rules/work_limits.h"
 #include "config/schema/site_overrides.h"
 #include "lib/http/url/path_interpretations.h"
@@ -79,6 +80,7 @@ Result<void> EffectiveSiteCache::preload_rules(const Site& site) {
   for (std::uint32_t i = 0; i < site.rules->size(); ++i) {
     const config::SiteOverrides& settings = *site.rules->at(i).settings;
     if (!changes_origins(settings) && !names_files(settings)) continue;
+    if (!config::LoadMemoryGuard::may_allocate(2 * sizeof(Site))) return config::LoadMemoryGuard::failure();
     auto made =
         make_site(config::apply_rules_to_site(site.config, {&site.rules->at(i)}), address_rules_, files_);
     if (!made) return Failure(made.error());
@@ -174,6 +176,12 @@ Result<std::shared_ptr<const Site>> EffectiveSiteCache::get_or_build_site(
   }
   cached_work_ += outcome->build_work;
   return cached_sites_.emplace(name, std::move(outcome)).first->second;
+}
+
+void EffectiveSiteCache::clear_sites() {
+  const MutexLock lock(mutex_);
+  cached_sites_.clear();
+  cached_work_ = 0;
 }
 
 Result<std::shared_ptr<upstream::SharedUpstreamGroup>> EffectiveSiteCache::origin_group_for(

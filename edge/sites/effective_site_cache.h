@@ -37,6 +37,8 @@ class EffectiveSiteCache {
   // Returns `site` with the rules in `match` applied. `match` must come from the site's own rule set.
   [[nodiscard]] Result<std::shared_ptr<const Site>> get_or_build_site(const Site& site,
                                                                       const config::RuleSet::Match& match);
+  // Forgets the results of get_or_build_site().
+  void clear_sites() EXCLUDES(mutex_);
   // Returns the states of the site's own origins and of the origins named by its rules.
   std::vector<upstream::TargetStateSnapshot> origin_target_states(const Site& site) const EXCLUDES(mutex_);
   // Like origin_target_states(), but merges targets that have the same URL.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/fleet/origin_addresses.h"
+#include "config/load/load_memory_guard.h"
 #include "config/schema/site_equality.h"
 #include "edge/sites/budget_share.h"
 #include "origin/upstream/shared_upstream_group.h"
@@ -96,6 +97,9 @@ Result<std::shared_ptr<const Site>> SiteTable::reuse_or_build_site(std::size_t i
       }
     }
   }
+  constexpr std::size_t kSiteBytes = 32'768, kRuleBytes = 2048;
+  if (!config::LoadMemoryGuard::may_allocate(kSiteBytes + kRuleBytes * site_config.rules.size()))
+    return config::LoadMemoryGuard::failure();
   auto made = make_site(site_config, context.reach, files);
   if (!made) return Failure(made.error());
   std::unique_ptr<Site> site = *std::move(made);

@@ -5,6 +5,7 @@
 
 #include "config/rules/work_limits.h"
 #include "edge/sites/tag_fields.h"
+#include "lib/base/processors.h"
 #include "lib/http/text/fast_equals.h"
 
 namespace meridian::edge {
@@ -62,6 +63,16 @@ http::FieldNameSet hidden_fields(const config::SiteConfig& site) {
   return hidden;
 }
 
+// Returns true if the view's rule combinations exceed one worker's part of an eighth of the memory.
+bool exceeds_memory_share(const SiteView& view) {
+  constexpr std::uint64_t kVariantBytes = 8192, kWorkPerCopiedByte = 4;
+  static const unsigned processors = available_processors();
+  const config::EdgeConfig& settings = view.table->config();
+  const std::uint64_t workers = settings.workers != 0 ? settings.workers : processors;
+  return (view.sites.size() - view.table->size()) * kVariantBytes + view.variant_work / kWorkPerCopiedByte >
+         settings.memory.available_bytes / 8 / workers;
+}
+
 }  // namespace
 
 WorkerSiteRegistry::WorkerSiteRegistry(EventLoop& loop, Resolver& resolver, stats::ThreadCounters* counters)
@@ -91,7 +102,7 @@ void WorkerSiteRegistry::set_site_table(std::shared_ptr<const SiteTable> table) 
 
 void WorkerSiteRegistry::release_old_state() {
   constexpr std::int64_t kPauseMs = 1;
-  constexpr std::int64_t kWaitForRequestsMs = 1000;
+  constexpr std::int64_t kWaitForRequestsMs = 20;
   for (std::size_t step = 0; step < kReleaseStep && unchecked_connections_ > 0; ++step) {
     const std::size_t index = --unchecked_connections_;
     if (view_->table->has_origin_group(*connections_[index].origins)) continue;
@@ -183,7 +194,10 @@ Result<std::size_t> WorkerSiteRegistry::find_effective_site(SiteView& view, std:
   view.variant_work += view.sites[index]->site->build_work;
   const bool is_full =
       index >= view.table->size() + kMaxRuleVariants || view.variant_work > config::kCachedCombinationsWork;
-  if (is_full && &view == view_.get()) set_site_table(view.table);
+  if (&view != view_.get()) return index;
+  const bool is_too_large = exceeds_memory_share(view);
+  if (is_too_large) view.table->effective_sites().clear_sites();
+  if (is_full || is_too_large) set_site_table(view.table);
   return index;
 }
 

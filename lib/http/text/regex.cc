@@ -10,6 +10,7 @@
 
 #include "lib/base/work_budget.h"
 #include "lib/http/text/pattern.h"
+#include "lib/http/text/regex_memory.h"
 
 namespace meridian::http {
 namespace {
@@ -68,10 +69,29 @@ std::string regex_of_pattern(std::string_view pattern) {
   return std::string(ignores_case ? "(?i)" : "").append(pattern);
 }
 
-struct Regex::Compiled : RE2 {
-  Compiled(std::string_view expression, std::int64_t max_bytes, RegexProfile its_profile)
-      : RE2(to_piece(expression), regex_options(max_bytes)), profile(std::move(its_profile)) {}
+struct Regex::Compiled {
+  Compiled(std::string_view its_expression, std::int64_t max_bytes, RegexProfile its_profile)
+      : profile(std::move(its_profile)), expression(its_expression), memory(max_bytes) {}
+
+  std::unique_ptr<const RE2> compile() const {
+    return std::make_unique<const RE2>(expression, regex_options(memory.max_bytes()));
+  }
+  [[gnu::noinline]] std::shared_ptr<const RE2> evictable() const {
+    return std::static_pointer_cast<const RE2>(memory.find_or_compile([this] { return compile(); }));
+  }
+  [[gnu::noinline]] bool search_evictable(std::string_view text, re2::StringPiece* found, int count) const {
+    return evictable()->Match(to_piece(text), 0, text.size(), RE2::UNANCHORED, found, count);
+  }
+  [[gnu::always_inline]] bool search(std::string_view text, re2::StringPiece* found, int count) const {
+    if (permanent == nullptr) return search_evictable(text, found, count);
+    return permanent->Match(to_piece(text), 0, text.size(), RE2::UNANCHORED, found, count);
+  }
+
+  std::unique_ptr<const RE2> permanent;  // nullptr if the program is evictable
   RegexProfile profile;
+  std::size_t group_count = 0;
+  std::string expression;
+  RegexMemory memory;
 };
 
 Result<Regex> Regex::compile(std::string_view expression) {
@@ -82,8 +102,13 @@ Result<Regex> Regex::compile(std::string_view expression) {
   // Requests can fill the automaton's cache, so its size follows the price of the expression.
   const std::int64_t max_bytes =
       std::min(kMaxRegexBytes, 32'768 + 2048 * static_cast<std::int64_t>(profile.atoms));
-  auto compiled = std::make_shared<const Compiled>(expression, max_bytes, std::move(profile));
-  if (compiled->ok()) return Regex(std::move(compiled));
+  auto regex = std::make_shared<Compiled>(expression, max_bytes, std::move(profile));
+  std::unique_ptr<const RE2> compiled = regex->compile();
+  if (compiled->ok()) {
+    regex->group_count = static_cast<std::size_t>(compiled->NumberOfCapturingGroups());
+    if (regex->memory.is_permanent()) regex->permanent = std::move(compiled);
+    return Regex(std::move(regex));
+  }
   const std::size_t group = expression.find("(?<");
   const bool has_named_group =
       group != std::string_view::npos && expression.find_first_of("=!", group) != group + 3;
@@ -108,28 +133,26 @@ bool Regex::matches(std::string_view text) const {
   // case.
   constexpr std::size_t kShortTextBytes = 32;
   if (text.size() > kShortTextBytes && !may_contain(text, profile().required_text)) return false;
-  return spend_on_search(text.size()) &&
-         compiled_->Match(to_piece(text), 0, text.size(), RE2::UNANCHORED, nullptr, 0);
+  return spend_on_search(text.size()) && compiled_->search(text, nullptr, 0);
 }
 
 bool Regex::match(std::string_view text, std::vector<std::string_view>& groups) const {
   std::array<re2::StringPiece, kMaxGroups + 1> found;
   const std::size_t count = std::min(group_count(), kMaxGroups);
   groups.clear();
-  if (!spend_on_search(3 * text.size()) || !compiled_->Match(to_piece(text), 0, text.size(), RE2::UNANCHORED,
-                                                             found.data(), static_cast<int>(count) + 1))
+  if (!spend_on_search(3 * text.size()) ||
+      !compiled_->search(text, found.data(), static_cast<int>(count) + 1))
     return false;
   for (std::size_t i = 1; i <= count; ++i) groups.emplace_back(found[i].data(), found[i].size());
   return true;
 }
 
-std::size_t Regex::group_count() const {
-  return static_cast<std::size_t>(compiled_->NumberOfCapturingGroups());
-}
+std::size_t Regex::group_count() const { return compiled_->group_count; }
 
 bool Regex::is_valid_replacement(std::string_view replacement) const {
   std::string error;
-  return compiled_->CheckRewriteString(to_piece(replacement), &error);
+  if (compiled_->permanent) return compiled_->permanent->CheckRewriteString(to_piece(replacement), &error);
+  return compiled_->compile()->CheckRewriteString(to_piece(replacement), &error);
 }
 
 void Regex::replace_all(std::string_view replacement, std::string& text) const {
@@ -140,8 +163,10 @@ void Regex::replace_all(std::string_view replacement, std::string& text) const {
   std::size_t copied = 0;  // the end of the last match
   bool has_matched = false;
   if (!spend_on_search(3 * text.size())) return;
-  for (std::size_t at = 0; at <= text.size() && compiled_->Match(to_piece(text), at, text.size(),
-                                                                 RE2::UNANCHORED, found.data(), count);) {
+  const std::shared_ptr<const RE2> held = compiled_->permanent ? nullptr : compiled_->evictable();
+  const RE2& program = compiled_->permanent ? *compiled_->permanent : *held;
+  for (std::size_t at = 0; at <= text.size() && program.Match(to_piece(text), at, text.size(),
+                                                              RE2::UNANCHORED, found.data(), count);) {
     const auto begin = static_cast<std::size_t>(found[0].data() - text.data());
     const std::size_t end = begin + found[0].size();
     // A search may have read beyond its match, and the next one reads that text again.
@@ -155,21 +180,39 @@ void Regex::replace_all(std::string_view replacement, std::string& text) const {
     // An empty match directly after another match does not count.
     if (std::exchange(has_matched, true) && end == copied) continue;
     result.append(text, copied, begin - copied);
-    compiled_->Rewrite(&result, to_piece(replacement), found.data(), count);
+    program.Rewrite(&result, to_piece(replacement), found.data(), count);
     copied = end;
   }
   text.replace(0, copied, result);
 }
 
-const std::string& Regex::expression() const { return compiled_->pattern(); }
+const std::string& Regex::expression() const { return compiled_->expression; }
 
 struct RegexSet::Automaton {
-  explicit Automaton(std::int64_t max_bytes) : set(regex_options(max_bytes), RE2::UNANCHORED) {}
-  RE2::Set set;
+  struct Program {
+    explicit Program(std::int64_t max_bytes) : set(regex_options(max_bytes), RE2::UNANCHORED) {}
+    RE2::Set set;
+    bool is_compiled = false;
+  };
+  explicit Automaton(std::int64_t max_bytes) : memory(max_bytes) {}
+
+  std::unique_ptr<const Program> compile(const std::vector<Member>& members) const {
+    auto program = std::make_unique<Program>(memory.max_bytes());
+    bool is_complete = true;
+    for (std::size_t i = begin; i < end && is_complete; ++i)
+      is_complete = program->set.Add(members[i].regex.expression(), nullptr) >= 0;
+    program->is_compiled = is_complete && program->set.Compile();
+    return program;
+  }
+  [[gnu::noinline]] std::shared_ptr<const Program> evictable(const std::vector<Member>& members) const {
+    return std::static_pointer_cast<const Program>(memory.find_or_compile([&] { return compile(members); }));
+  }
+
+  std::unique_ptr<const Program> permanent;  // nullptr if the program is evictable
   RegexSearchCost cost;
-  std::size_t begin = 0;  // the range of members in `set`
+  std::size_t begin = 0;  // the range of members in the program
   std::size_t end = 0;
-  bool is_compiled = false;
+  RegexMemory memory;
 };
 
 // Chooses the emptiest slot. Returns false if the member has no required text, or shares it with many others.
@@ -224,10 +267,7 @@ RegexSet::RegexSet(std::vector<Member> members) : members_(std::move(members)) {
     automaton->begin = begin;
     automaton->end = end;
     automaton->cost = sum.search_cost;
-    bool is_complete = true;
-    for (std::size_t i = begin; i < automaton->end && is_complete; ++i)
-      is_complete = automaton->set.Add(members_[i].regex.expression(), nullptr) >= 0;
-    automaton->is_compiled = is_complete && automaton->set.Compile();
+    if (automaton->memory.is_permanent()) automaton->permanent = automaton->compile(members_);
     automata_.push_back(std::move(automaton));
   }
 }
@@ -242,11 +282,13 @@ void RegexSet::find(std::string_view text, std::vector<std::uint32_t>& to) const
   if (automata_.empty()) return try_each(0, members_.size());
   for (const std::shared_ptr<const Automaton>& automaton : automata_) {
     if (!spend_work(automaton->cost.of_text(text.size()), kMatchingRegexes)) return;
+    const auto held = automaton->permanent ? nullptr : automaton->evictable(members_);
+    const Automaton::Program& program = automaton->permanent ? *automaton->permanent : *held;
     std::vector<int> found;
     RE2::Set::ErrorInfo error{RE2::Set::kNotCompiled};
     // A search that reports no members allocates nothing, and most searches find none.
-    if (automaton->is_compiled && automaton->set.Match(to_piece(text), nullptr, &error))
-      automaton->set.Match(to_piece(text), &found, &error);
+    if (program.is_compiled && program.set.Match(to_piece(text), nullptr, &error))
+      program.set.Match(to_piece(text), &found, &error);
     if (error.kind != RE2::Set::kNoError) {
       // This work is paid for, and whether it is needed depends on the version of RE2.
       const WorkBudget::Scope paid(nullptr);

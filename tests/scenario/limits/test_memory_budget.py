@@ -3,6 +3,7 @@ seed, and pytest's -s shows the peak usage."""
 
 import concurrent.futures
 import contextlib
+import json
 import os
 import random
 import resource
@@ -12,12 +13,16 @@ import sys
 import pytest
 
 from certificates import Authority
-from conftest import Process, is_sanitized, until
+from conftest import Process, binary, is_sanitized, until
+from control import control  # noqa: F401  (fixture)
 from edge_client import Client
+from edge_link import token_file  # noqa: F401  (fixture)
 from http3_support import is_built
 from memory_cgroup import MemoryCgroup
 from memory_load import HOST, MIB, Load, LoadOrigin, body_of
 from secure_edge import SecureEdge, files, site
+from test_config import until_finished
+from test_fleet_config import Deployment, asks, ready
 
 IS_SOAK = bool(os.environ.get("MERIDIAN_SOAK"))
 LIMITS_MIB = [128, 256, 1024] if IS_SOAK else [128]
@@ -155,3 +160,85 @@ def test_oversized_configuration_causes_a_warning_and_no_kill(tmp_path):
         served.fill_cache()
         served.process.wait_for_error("memory: 128MiB available.*cache.fills 128MiB")
         served.process.wait_for_error("the configured sizes need")
+
+
+def redirects(count):
+    return [{"path": f"~^/old-{i}/([^/]+)/(.*)$", "redirect": "/new/{1}"} for i in range(count)]
+
+
+def test_growing_expressions_are_evicted_and_still_match(tmp_path):
+    rng = random.Random(1)
+    with confined(tmp_path, 128, workers=2) as served:
+        served.settings["sites"][0]["rules"] = [
+            {"path": f"/file/10/{rule}", "when": {"header": [f"X-T=~a[ab]{{14}}[c]{rule}[-]{i}[z]" for i in range(100)]}, "deny": 403}
+            for rule in range(40)]
+        served.reload()
+        for rule in range(40):
+            letters = "".join(rng.choices("ab", k=400))
+            with Client(served.plain) as client:
+                got = client.ask(f"/file/10/{rule}", fields=[("X-T", f"{letters}c{rule}-99z")])
+            assert got.status in ((403, 503) if letters[-15] == "a" else (200, 503))
+        until(served.stores)
+
+
+def test_rule_combinations_stay_within_the_budget(tmp_path):
+    with confined(tmp_path, 128, workers=1) as served, Client(served.plain) as client:
+        served.settings["sites"][0].update(
+            request_headers={f"X-Large-{i}": 1000 * "x" for i in range(30)},
+            rules=[{"when": {"header": [f"X-{bit}=1"]}, "deny": 403} for bit in range(11)])
+        served.reload()
+        for bits in range(1, 2**11):
+            assert client.ask("/", fields=[(f"X-{bit}", str(bits >> bit & 1)) for bit in range(11)]).status == 403
+        assert served.group.peak < 80 * MIB
+
+
+def test_removed_rules_free_their_memory_for_the_next_version(tmp_path):
+    with confined(tmp_path, 128, workers=1) as served:
+        def reloads(**labels):
+            return served.metric("meridian_edge_config_reloads_total", **labels)
+
+        def is_accepted():
+            before, accepted = reloads(), reloads(result="ok")
+            served.process.signal(signal.SIGHUP)
+            until(lambda: reloads() > before)
+            return reloads(result="ok") > accepted
+
+        for count in (8000, 1, 8000):
+            served.settings["sites"][0]["rules"] = redirects(count)
+            served.config.write_text(json.dumps(served.settings, default=str))
+            until(is_accepted)
+        until(served.stores)
+        assert served.group.peak < 106 * MIB, "the edge has used its reserve"
+
+
+def test_version_that_does_not_fit_is_refused_also_at_a_restart(tmp_path, control, token_file):  # noqa: F811
+    if is_sanitized("meridian-edge"):
+        pytest.skip("a sanitizer multiplies the memory that the edge needs")
+
+    def document(host, count):
+        return json.dumps({"regions": [{"name": "eu"}],
+                           "sites": [{"hosts": [host], "origins": [{"url": "http://127.0.0.1:9"}], "deny": 403, "rules": redirects(count)}]})
+
+    with MemoryCgroup(64 * MIB) as group, contextlib.ExitStack() as processes:
+        def start(program, *arguments):
+            process = Process([*launcher, binary(program), *arguments])
+            processes.callback(process.stop)
+            return process
+
+        launcher = []
+        fleet = Deployment(control(), start, tmp_path, token_file)
+        edge = fleet.begin("e", "eu")
+        fleet.everywhere(fleet.apply(document("large.test", 9000)))
+        until_finished(fleet.node, fleet.admin, 1)
+        edge.process.stop()
+        launcher = group.launcher
+        edge = fleet.again("e")
+        edge.process.wait_for_error("stored version 1 is refused.*spare memory")
+        assert ready(edge)[0] == 503
+        fleet.everywhere(fleet.apply(document("small.test", 1)))
+        until_finished(fleet.node, fleet.admin, 2)
+        fleet.apply(document("large.test", 9000))
+        edge.process.wait_for_error("version 3 .* is refused")
+        edge.process.wait_for_error("version 3 is too large to read")
+        until(lambda: asks(edge, "small.test") == 403)
+        assert group.oom_kills() == 0
