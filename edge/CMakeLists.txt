@@ -19,7 +19,7 @@ meridian_module(meridian_edge_peers UNIT edge_hot DIR peers
   COLD peer_hot_list_fetch
   LINK meridian_edge_control meridian_upstream meridian_config meridian_http meridian_wire meridian_stats)
 meridian_module(meridian_edge_limits UNIT edge_hot DIR limits
-  COLD memory_monitor rate_limit_usage_sender worker_lag_monitor
+  COLD memory_monitor rate_limit_usage_sender work_timer worker_lag_monitor
   LINK meridian_signing meridian_config meridian_http meridian_wire meridian_stats)
 meridian_module(meridian_edge_access UNIT edge_hot DIR access
   COLD key_reloader auth_key_source key_source_watcher stored_key_sets key_document_fetcher issuer_discovery

@@ -18,6 +18,15 @@ void SiteLoadTable::remove_unused_entries() {
   std::erase_if(sites_, [](const auto& entry) { return entry.second.use_count() == 1; });
 }
 
+std::int64_t SiteLoadTable::count_costly_sites(std::int64_t now_ms) {
+  if (now_ms >= next_costly_count_ms_) {
+    next_costly_count_ms_ = now_ms + kRankingLifeMs;
+    costly_sites_ = std::ranges::count_if(
+        sites_, [now_ms](const auto& entry) { return entry.second->processor().is_half_used(now_ms); });
+  }
+  return std::max<std::int64_t>(costly_sites_, 1);
+}
+
 void SiteLoadTable::rank_sites(bool counts_open_requests, std::int64_t now_ms) {
   if (counts_open_requests && count_open_requests_) count_open_requests_();
   const std::size_t index = counts_open_requests ? 1 : 0;

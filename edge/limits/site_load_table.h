@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "edge/limits/connection_share.h"
+#include "edge/limits/processor_share.h"
 #include "edge/limits/shed_reason.h"
 
 namespace meridian::edge::limits {
@@ -28,6 +29,7 @@ class SiteLoad {
   // See SiteLoadTable::set_open_request_counter().
   void count_open_request() { ++open_requests_; }
   ConnectionShare::Usage& connections() { return connections_; }
+  ProcessorShare& processor() { return processor_; }
 
  private:
   friend class SiteLoadTable;
@@ -43,6 +45,7 @@ class SiteLoad {
   std::uint64_t open_requests_ = 0;
   std::array<std::uint64_t, 2> ranked_load_{};  // the load in each of SiteLoadTable::rankings_
   ConnectionShare::Usage connections_;
+  ProcessorShare processor_;
 };
 
 // Divides the load that a worker must shed between its sites, by max-min fairness: all sites above a common
@@ -62,6 +65,8 @@ class SiteLoadTable {
   // Returns the fraction of the site's requests to shed, if the worker must shed `overall` of its load.
   // Sorts the active sites once in kRankingLifeMs, and never allocates.
   double shed_fraction(const SiteLoad& site, double overall, ShedReason cause, std::int64_t now_ms);
+  // Returns how many sites have used half of their ProcessorShare, at least 1. Counts once in kRankingLifeMs.
+  std::int64_t count_costly_sites(std::int64_t now_ms);
 
  private:
   struct Rank {
@@ -78,6 +83,8 @@ class SiteLoadTable {
   std::unordered_map<std::uint32_t, std::shared_ptr<SiteLoad>> sites_;
   std::array<Ranking, 2> rankings_;  // without and with open requests
   std::function<void()> count_open_requests_;
+  std::int64_t costly_sites_ = 0;
+  std::int64_t next_costly_count_ms_ = INT64_MIN;
 };
 
 }  // namespace meridian::edge::limits

@@ -89,7 +89,9 @@ Request::Request(LoopContext& context, RequestPool& pool)
       purge_(context, request_state_, rejection_, caller_, response_, *this),
       peer_query_(context, request_state_, response_, *this),
       cache_(context, request_state_, caller_, limits_, peer_service_, response_, outcome_, rejection_,
-             *this) {}
+             *this) {
+  request_state_.work_timer.attach(context.loop(), context.sites().loads());
+}
 
 Request::~Request() = default;
 
@@ -98,6 +100,7 @@ void Request::begin(http::Exchange& exchange) {
   exchange.set_handler(this);
   step_ = Step::kSite;
   resume(Step::kSite);
+  request_state_.stop_work_timer();
 }
 
 constexpr Request::StepFunction Request::handler_for_step(Step step) {
@@ -247,7 +250,12 @@ Step Request::choose_site() {
     return rejection_.reject(
         421, {ErrorCode::kNotFound, ErrorSource::kClient, false, "no site is configured for this host"});
   }
-  request_state_.site = request_state_.worker_site_state().site.get();
+  const WorkerSite& chosen = request_state_.worker_site_state();
+  request_state_.site = chosen.site.get();
+  if (chosen.load->processor().is_measured()) [[unlikely]] {
+    if (!limits_.admit_costly_site()) return Step::kRefuse;
+    request_state_.start_work_timer();
+  }
   return request_state_.site->rules ? Step::kRules : Step::kAccess;
 }
 
@@ -422,12 +430,13 @@ Step Request::open_tunnel() {
   outcome_.head_sent_us = context_.loop().now_us();
   // The request is counted and logged first, because the exchange ends with the upgrade.
   http::Exchange& exchange = *request_state_.exchange;
+  const std::uint32_t site_id = request_state_.sheddable_site_id();
   pool_.release(*this, true);
   http::Exchange::Tunnel tunnel = exchange.upgrade(start);
   if (tunnel.unsent.size > 0) {
     upgrade.early = SharedBytes::copy_of(std::string(tunnel.unsent.view()).append(upgrade.early.view()));
   }
-  pool_.tunnels().add(context_.current_site_view()->table->config().limits.tunnel_timeout_ms,
+  pool_.tunnels().add(site_id, context_.current_site_view()->table->config().limits.tunnel_timeout_ms,
                       std::move(tunnel.stream), std::move(tunnel.early), std::move(upgrade.origin),
                       std::move(upgrade.early));
   return Step::kWait;

@@ -48,7 +48,10 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   void end_esi_fragment();
   // Called when the purges that the request waited for have been applied, or the wait has timed out; see
   // PurgeWaitQueue.
-  void on_purges_caught_up() { resume(Step::kSite); }
+  void on_purges_caught_up() {
+    resume(Step::kSite);
+    request_state_.stop_work_timer();
+  }
   // Accessors for the access log and metrics.
   const RequestState& request_state() const { return request_state_; }
   const RequestOutcome& outcome() const { return outcome_; }

@@ -101,6 +101,7 @@ void RequestPool::begin_request(http::Exchange& exchange) {
   }
   Request* request = free_.back();
   free_.pop_back();
+  latest_ = request;
   request->begin(exchange);
 }
 

@@ -35,6 +35,9 @@ class RequestPool {
   void set_traffic_counter(ClientTrafficSampler& traffic) { traffic_ = &traffic; }
   void set_host_sampler(RequestedHostSampler& hosts) { hosts_ = &hosts; }
   void begin_request(http::Exchange& exchange);
+  // Returns the request that has begun since forget_latest_request(), or nullptr. Call both in one callback.
+  const Request* latest_request() const { return latest_; }
+  void forget_latest_request() { latest_ = nullptr; }
   // Counts and logs a request whose exchange has ended, and returns it to the pool.
   void release(Request& request, bool completed);
   bool has_idle_request() const { return !free_.empty(); }
@@ -89,6 +92,7 @@ class RequestPool {
   // Owns the request objects, both running and idle.
   std::vector<std::unique_ptr<Request>> requests_;
   std::vector<Request*> free_;
+  const Request* latest_ = nullptr;
   std::unique_ptr<LiveRequestCollector> live_;  // nullptr if there is no live query
   AccessLogBuffer log_;
   Timer log_timer_;

@@ -9,6 +9,7 @@
 
 #include "config/rules/work_limits.h"
 #include "edge/fill/hints/cacheability_predictor.h"
+#include "edge/limits/work_timer.h"
 #include "edge/sites/site_view.h"
 #include "edge/tiers/object.h"
 #include "lib/http/caching/range.h"
@@ -125,6 +126,26 @@ class RequestState : public ClientRequestState, public RequestRoutingState {
  public:
   // Pays for the admission steps and for the edits of the response.
   mutable WorkBudget work{config::kRequestWork};
+  mutable limits::WorkTimer work_timer;
+
+  // Call these around work that the site's configuration can make costly, within one callback of the loop.
+  void start_work_timer() const {
+    if (worker_site_state().load->processor().is_measured() && shares_worker()) [[unlikely]]
+      work_timer.start(worker_site_state().load);
+  }
+  void stop_work_timer() const {
+    if (work_timer.needs_stop(work)) [[unlikely]]
+      work_timer.stop(site != nullptr ? worker_site_state().load.get() : nullptr, work);
+  }
+  // Returns true if the request may be refused for the sake of other sites.
+  bool shares_worker() const {
+    return view->table->size() > 1 && edge_config().overload.enabled && site->config.shed;
+  }
+  // Returns the site that the connection counts for, or kNoSiteId if it must not be closed for other sites.
+  std::uint32_t sheddable_site_id() const {
+    return site != nullptr && site->config.shed ? site->id : kNoSiteId;
+  }
+  static constexpr std::uint32_t kNoSiteId = UINT32_MAX;
 
   // Returns true if the request has a no-store that the site honours.
   bool has_no_store() const;

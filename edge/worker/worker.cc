@@ -31,6 +31,8 @@ Worker::Worker(EventLoop& loop, const SharedWorkerState& shared, AccessLog& log,
       reserved_(loop, *this, context_.shed_level()),
       descriptor_limit_(descriptor_limit()),
       workers_(worker_count(config)),
+      evictor_(context_, connections_, tunnels_, connections, workers_,
+               [this](http::ServerConnection& connection) { detach_connection(connection); }),
       fleet_health_(shared.fleet_health),
       grace_timer_(loop, [this] { drain_connections(); }) {
   context_.connection_share().attach(connections, workers_, descriptor_limit_);
@@ -115,7 +117,7 @@ bool Worker::serve_socket(const AcceptedSocket& socket, ConnectionBalancer::Regi
 
 void Worker::read_proxy_header(int fd, const SocketAddress& balancer,
                                std::shared_ptr<const Protocols> protocols) {
-  if (!admits_connection()) {
+  if (!admit_connection(true)) {
     ::close(fd);
     return;
   }
@@ -181,7 +183,7 @@ void Worker::prefetch_for_draining_peers(const std::set<DrainTarget>& places, co
 
 void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2, bool is_proxied,
                     bool is_reserved, ConnectionBalancer::Registration registration) {
-  if (!admits_connection()) return stream->reset_on_close();
+  if (!admit_connection(true)) return stream->reset_on_close();
   // Only a few connections may use reserved file descriptors. If that limit is reached, close the oldest such
   // connection, so that idle clients cannot occupy them all.
   if (is_reserved && reserved_.size() >= max_reserved_connections()) detach_connection(reserved_.oldest());
@@ -190,8 +192,12 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
     traffic_->record_rtt_sample(context_.client_locations().find(stream->peer_address()),
                                 tcp_rtt_us(stream->fd()));
   const http::ServerLimits& limits = context_.current_site_view()->limits;
-  http::ServerConnectionOwner& host =
+  http::ServerConnectionOwner& owner =
       is_reserved ? static_cast<http::ServerConnectionOwner&>(reserved_) : *this;
+  auto tracker = evictor_.shares_connections()
+                     ? std::make_unique<ConnectionSiteTracker>(owner, requests_, loop_.now_us())
+                     : nullptr;
+  http::ServerConnectionOwner& host = tracker ? *tracker : owner;
   auto server = offers_http2
                     ? http::h2::negotiate_http_version(
                           loop_, std::move(stream), limits,
@@ -199,23 +205,12 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
                           [this](auto& old, auto chosen) { replace_connection(old, std::move(chosen)); })
                     : http::ServerConnection::create(loop_, std::move(stream), limits, host);
   const std::uint64_t reserved_id = is_reserved ? reserved_.add(*server) : 0;
-  add_connection({std::move(server), is_tls ? stats::Transport::kTls : stats::Transport::kPlain, reserved_id,
+  add_connection({std::move(tracker), std::move(server),
+                  is_tls ? stats::Transport::kTls : stats::Transport::kPlain, reserved_id,
                   std::move(registration)});
 }
 
-bool Worker::admits_connection() {
-  AllocationMeter::charge(kClientBytes);
-  if (context_.memory_pressure().deficit_bytes > 0) {
-    record_rejected_connection(stats::Limit::kConnections, "the edge is out of memory");
-    return false;
-  }
-  const std::uint64_t limit = context_.current_site_view()->table->config().limits.connections;
-  if (limit == 0 || open_connections_.load(std::memory_order_relaxed) < limit) return true;
-  record_rejected_connection(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
-  return false;
-}
-
-void Worker::add_connection(Connection connection) {
+void Worker::add_connection(WorkerConnection connection) {
   const std::uint64_t open = open_connections_.fetch_add(1, std::memory_order_relaxed) + 1;
   if (open > peak_connections_.load(std::memory_order_relaxed))
     peak_connections_.store(open, std::memory_order_relaxed);
@@ -230,7 +225,7 @@ void Worker::add_quic_connection(std::unique_ptr<http::ServerConnection> connect
                                  std::uint32_t rtt_us) {
   if (traffic_ != nullptr && traffic_->should_sample_connection())
     traffic_->record_rtt_sample(context_.client_locations().find(client), rtt_us);
-  add_connection({std::move(connection), stats::Transport::kQuic, 0, {}, &server});
+  add_connection({nullptr, std::move(connection), stats::Transport::kQuic, 0, {}, &server});
 }
 
 void Worker::drain_connections_of(const http::h3::H3Server& server) {
@@ -250,21 +245,23 @@ void Worker::replace_connection(http::ServerConnection& old, std::unique_ptr<htt
 }
 
 // Removes the connection from the open set and returns ownership of it.
-std::unique_ptr<http::ServerConnection> Worker::detach_connection(http::ServerConnection& connection) {
+WorkerConnection Worker::detach_connection(http::ServerConnection& connection) {
   const auto found = connections_.find(&connection);
   CHECK(found != connections_.end());
   counters_.adjust_gauge(stats::kConnections, -1, found->second.transport);
   open_connections_.fetch_sub(1, std::memory_order_relaxed);
   counters_.add_n(stats::kBytesIn, connection.collect_received_byte_count());
-  std::unique_ptr<http::ServerConnection> server = std::move(found->second.server);
+  WorkerConnection detached;
+  detached.tracker = std::move(found->second.tracker);
+  detached.server = std::move(found->second.server);
   if (found->second.reserved_id != 0) reserved_.remove(found->second.reserved_id);
   connections_.erase(found);
-  return server;
+  return detached;
 }
 
 void Worker::on_connection_closed(http::ServerConnection& connection) {
   // The connection is still on the call stack, so it is destroyed at the end of the loop iteration.
-  loop_.defer_to_end_of_iteration([this, dead = std::shared_ptr<http::ServerConnection>(
+  loop_.defer_to_end_of_iteration([this, dead = std::make_shared<WorkerConnection>(
                                              detach_connection(connection))] { finish_drain_if_idle(); });
 }
 
@@ -293,56 +290,36 @@ void Worker::on_client_rejected() {
                                  ": raise the limit on open files (ulimit -n, LimitNOFILE)");
 }
 
-// Frees file descriptors by closing the connections that have been idle longest. Closes several at once,
-// because more clients are likely to arrive. If none is idle, the new client uses a descriptor from the
-// reserve; see ReservedConnections.
-void Worker::close_expendable_connections() {
-  constexpr std::size_t kAtOnce = 32;
-  constexpr std::int64_t kPauseMs = 100;
-  const std::int64_t now_ms = loop_.now_ms();
-  if (now_ms < next_idle_scan_ms_) return;
-  // Skip connections idle for less than the header timeout. A newly accepted connection also counts as idle,
-  // and its first request may be in flight.
-  const std::int64_t before_ms = now_ms - context_.current_site_view()->limits.header_timeout_ms;
-  std::vector<std::pair<std::int64_t, http::ServerConnection*>> idle;
-  for (const auto& [connection, owned] : connections_) {
-    const std::optional<std::int64_t> since_ms = connection->idle_since_ms();
-    if (since_ms && *since_ms <= before_ms && owned.http3_server == nullptr)
-      idle.emplace_back(*since_ms, connection);
+bool Worker::admit_connection(bool may_evict) {
+  AllocationMeter::charge(kClientBytes);
+  if (context_.memory_pressure().deficit_bytes == 0) {
+    evicted_for_memory_ = 0;
+  } else {
+    if (may_evict && evicted_for_memory_ == 0)
+      evicted_for_memory_ = evictor_.evict_from_largest_site(stats::OverloadCause::kMemory);
+    if (evicted_for_memory_ == 0) {
+      record_rejected_connection(stats::Limit::kConnections, "the edge is out of memory");
+      return false;
+    }
+    --evicted_for_memory_;
   }
-  if (idle.empty()) next_idle_scan_ms_ = now_ms + kPauseMs;
-  const std::size_t count = std::min(kAtOnce, (idle.size() + 7) / 8);
-  const auto end = idle.begin() + static_cast<std::ptrdiff_t>(count);
-  std::partial_sort(idle.begin(), end, idle.end());
-  for (auto each = idle.begin(); each != end; ++each) detach_connection(*each->second);
-  counters_.add_n(stats::kLimits, count, stats::Limit::kReserve);
+  const std::uint64_t limit = context_.current_site_view()->table->config().limits.connections;
+  if (limit == 0 || open_connections_.load(std::memory_order_relaxed) < limit) return true;
+  if (may_evict && evictor_.evict_from_largest_site(stats::OverloadCause::kDescriptors) > 0) return true;
+  record_rejected_connection(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
+  return false;
 }
 
-// Load shedding only rejects new requests, and running ones can still grow. So the last step closes the
-// connections with the largest buffers: very large ones, or any busy ones if the kernel's limit is near.
+// If this frees no descriptor, the new client uses one from the reserve; see ReservedConnections.
+void Worker::close_expendable_connections() {
+  if (evictor_.close_idle_connections() == 0)
+    evictor_.evict_from_largest_site(stats::OverloadCause::kDescriptors);
+}
+
 void Worker::release_memory(const limits::MemoryPressure& pressure) {
-  constexpr std::size_t kLargeBytes = std::size_t{1} << 20U;
   requests_.destroy_idle_requests();
   if (pressure.ratio < limits::LoadShedPolicy::kFullMemory) return;
-  std::vector<std::pair<std::size_t, http::ServerConnection*>> large;
-  for (const auto& [connection, owned] : connections_) {
-    std::size_t bytes = connection->buffered_body_bytes();
-    if (pressure.deficit_bytes == 0 && bytes < kLargeBytes) continue;
-    if (const Stream* const stream = connection->tcp_stream()) bytes += stream->unacked_bytes();
-    if (bytes > 0 || !connection->is_idle()) large.emplace_back(bytes + kClientBytes, connection);
-  }
-  std::sort(large.begin(), large.end(), std::greater<>());
-  std::size_t freed_bytes = 0;
-  for (const auto& [bytes, connection] : large) {
-    if (freed_bytes > pressure.deficit_bytes / workers_) break;
-    // The end of one request can end others that share its fetch.
-    if (!connections_.contains(connection)) continue;
-    freed_bytes += bytes;
-    // Without a reset the kernel would keep the unsent data.
-    if (Stream* const stream = connection->tcp_stream()) stream->reset_on_close();
-    detach_connection(*connection);
-    counters_.add(stats::kShed, stats::Shed::kConnection, stats::OverloadCause::kMemory);
-  }
+  evictor_.evict_largest_buffers(pressure);
   finish_drain_if_idle();
 }
 

@@ -22,6 +22,7 @@
 #include "edge/request/tunnel/open_tunnels.h"
 #include "edge/telemetry/tracer.h"
 #include "edge/worker/connection_balancer.h"
+#include "edge/worker/connection_evictor.h"
 #include "edge/worker/health_probe_status.h"
 #include "edge/worker/http3_servers.h"
 #include "edge/worker/outside_check_responder.h"
@@ -111,18 +112,15 @@ class Worker final : public http::ServerConnectionOwner,
   std::uint64_t oldest_fetch_purge_seq() { return context_.fetches().min_start_purge_seq(); }
 
  private:
-  // The estimated memory of a connection or a request, without its bodies.
-  static constexpr std::size_t kClientBytes = std::size_t{32} << 10U;
-
   bool dispatch_socket(const AcceptedSocket& socket);
   bool serve_socket(const AcceptedSocket& socket, ConnectionBalancer::Registration registration);
   void read_proxy_header(int fd, const SocketAddress& balancer, std::shared_ptr<const Protocols> protocols);
   void count_limit_violation(std::string_view refusal);
   void record_rejected_connection(stats::Limit limit, const std::string& why);
   void replace_connection(http::ServerConnection& old, std::unique_ptr<http::ServerConnection> chosen);
-  std::unique_ptr<http::ServerConnection> detach_connection(http::ServerConnection& connection);
   bool try_handle_rate_limit_sync(http::Exchange& exchange);
   void answer_health_check(http::Exchange& exchange);
+  bool admit_connection(bool may_evict);
   void release_memory(const limits::MemoryPressure& pressure);
   std::size_t max_reserved_connections() const;
   // Implementation of ConnectionRejectionListener.
@@ -135,7 +133,8 @@ class Worker final : public http::ServerConnectionOwner,
   void on_client_rejected() override;
   void drain_connections();
   // Implementation of Http3Servers::Owner.
-  bool admits_connection() override;
+  // A QUIC client has not proved its address yet, so no connection is closed for it.
+  bool admits_connection() override { return admit_connection(false); }
   void add_quic_connection(std::unique_ptr<http::ServerConnection> connection,
                            const http::h3::H3Server& server, const SocketAddress& client,
                            std::uint32_t rtt_us) override;
@@ -148,14 +147,8 @@ class Worker final : public http::ServerConnectionOwner,
   bool is_overloaded() override { return context_.shed_level().fewer_streams; }
   void on_connection_closed(http::ServerConnection& connection) override;
 
-  struct Connection {
-    std::unique_ptr<http::ServerConnection> server;
-    stats::Transport transport = stats::Transport::kPlain;
-    std::uint64_t reserved_id = 0;  // ID in `reserved_`; 0 for a normal connection
-    ConnectionBalancer::Registration registration;
-    const http::h3::H3Server* http3_server = nullptr;
-  };
-  void add_connection(Connection connection);
+  void add_connection(WorkerConnection connection);
+  WorkerConnection detach_connection(http::ServerConnection& connection);
 
   EventLoop& loop_;
   stats::ThreadCounters& counters_;
@@ -172,12 +165,13 @@ class Worker final : public http::ServerConnectionOwner,
   std::vector<std::unique_ptr<Listener>> listeners_;
   Http3Servers http3_;
   ReservedConnections reserved_;
-  std::unordered_map<http::ServerConnection*, Connection> connections_;
+  WorkerConnections connections_;
   // Connections that are waiting for their PROXY protocol header. They count toward the connection limit.
   std::unordered_map<ProxyHeaderReader*, std::unique_ptr<ProxyHeaderReader>> proxied_;
   const int descriptor_limit_;
   const unsigned workers_;
-  std::int64_t next_idle_scan_ms_ = 0;  // earliest time of the next scan for idle connections
+  ConnectionEvictor evictor_;
+  std::size_t evicted_for_memory_ = 0;  // evicted connections that no new one has replaced yet
   std::map<DrainTarget, std::unique_ptr<RegionPrefetch>> prefetches_;
   ConnectionBalancer* balancer_ = nullptr;  // nullptr if this is the only worker
   std::size_t balancer_index_ = 0;

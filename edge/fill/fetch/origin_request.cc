@@ -140,6 +140,8 @@ std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_with_actions(std::s
                                                                           upstream::FetchHandler& handler) {
   WorkBudget budget(config::kRequestWork);
   const bool is_acceptable = budget.run([this] { return rewrite_target(); });
+  if (limits::ProcessorShare::is_costly(budget))
+    scope_.site_state().load->processor().record_costly_work(scope_.context.loop().now_ms());
   if (budget.is_exceeded())
     return std::make_unique<FailedFetch>(scope_.context.loop(), config::request_budget_error(budget),
                                          handler);
@@ -171,6 +173,8 @@ std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_once(std::string_vi
   WorkBudget budget(config::kRequestWork);
   const upstream::UpstreamRequest upstream_request =
       budget.run([&] { return build_origin_request(head, conditions); });
+  if (limits::ProcessorShare::is_costly(budget))
+    scope_.site_state().load->processor().record_costly_work(scope_.context.loop().now_ms());
   if (budget.is_exceeded())
     return std::make_unique<FailedFetch>(scope_.context.loop(), config::request_budget_error(budget),
                                          handler);

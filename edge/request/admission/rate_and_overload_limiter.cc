@@ -14,6 +14,18 @@ using Stage = limits::RateLimit::Stage;
 
 }  // namespace
 
+bool RateAndOverloadLimiter::admit_costly_site() {
+  if (request_state_.esi_fragment != nullptr || request_state_.is_outside_check ||
+      !request_state_.shares_worker())
+    return true;
+  limits::SiteLoad& load = *request_state_.worker_site_state().load;
+  if (!load.processor().is_exceeded(context_.loop().now_ms())) return true;
+  load.add(limits::SiteLoad::kMissCost, context_.loop().now_ms());
+  count_shed_request(stats::Shed::kAny, limits::ShedReason::kLag);
+  reject_as_overloaded(limits::ShedReason::kLag);
+  return false;
+}
+
 bool RateAndOverloadLimiter::check_request_limits() {
   // The page has been admitted, and shedding one of its fragments would waste the work for all others.
   if (request_state_.esi_fragment != nullptr) return true;

@@ -31,6 +31,8 @@ class RateAndOverloadLimiter {
         caller_(caller),
         share_(context, request_state) {}
 
+  // Checks the site's share of processor time, before its rules run.
+  [[gnu::cold, gnu::noinline]] bool admit_costly_site();
   // Checks the limits that apply before any work is spent on the request.
   bool admit_request() {
     return (request_state_.rate_limits().empty() && !context_.shed_level().fewer_streams) ||

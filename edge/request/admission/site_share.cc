@@ -32,11 +32,6 @@ bool SiteShare::should_shed_fetch() {
   return false;
 }
 
-bool SiteShare::shares_connections() const {
-  return request_state_.view->table->size() > 1 && request_state_.edge_config().overload.enabled &&
-         request_state_.site->config.shed;
-}
-
 bool SiteShare::begin_forwarding() {
   if (is_forwarded_) return true;
   limits::SiteLoad& load = site_load();
@@ -45,7 +40,7 @@ bool SiteShare::begin_forwarding() {
   is_forwarded_ = true;
   ++load.connections().requests;
   ++context_.connection_share().total().requests;
-  return !shares_connections() ||
+  return !request_state_.shares_worker() ||
          context_.connection_share().admits(load.connections(), request_state_.edge_config());
 }
 
@@ -64,7 +59,7 @@ void SiteShare::count_origin_socket() {
 }
 
 void SiteShare::close_connection_if_short() {
-  if (request_state_.site == nullptr || !shares_connections() ||
+  if (request_state_.site == nullptr || !request_state_.shares_worker() ||
       !context_.connection_share().is_short(request_state_.edge_config()))
     return;
   // A flood holds connections until its requests are read, although none of them stays open.

@@ -29,7 +29,6 @@ class SiteShare {
 
  private:
   limits::SiteLoad& site_load() const { return *request_state_.worker_site_state().load; }
-  bool shares_connections() const;
   bool should_shed(double overall);
   void end_forwarding();
 

@@ -17,8 +17,10 @@ config::ResponseRuleList::DeliveryEffect ClientHeaderEditor::select_response_rul
       fields_.add(http::FieldId::kContentLength,
                   {digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), *length).ptr});
   }
+  if (request_state_.work_timer.has_run()) request_state_.start_work_timer();
   const auto effect = request_state_.work.run(
       [&] { return rules.delivery_effect(status, fields_, request_state_.head().fields); });
+  request_state_.stop_work_timer();
   editing_rules_ = effect.editing_rules;
   return effect;
 }
@@ -48,8 +50,12 @@ std::string_view ClientHeaderEditor::edit(config::ResponseHeaderEditor::Response
   // The URL's placeholders are empty in the error page for an invalid URL.
   template_input(site.actions.response_placeholders);
   input_.response_headers = blocks.front();
+  if (request_state_.work_timer.has_run()) request_state_.start_work_timer();
   const std::string_view lines =
       request_state_.work.run([&] { return editor_.edit(site.actions, response, input_, blocks); });
+  // An exceeded budget is costly too.
+  if (!request_state_.work_timer.needs_stop(request_state_.work)) return lines;
+  request_state_.stop_work_timer();
   return request_state_.work.is_exceeded() ? std::string_view() : lines;
 }
 

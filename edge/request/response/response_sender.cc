@@ -255,7 +255,12 @@ Step ResponseSender::send_error() {
   if (status == 405) http::append_field(lines_, "Allow", allow_header_value(request_state_.site));
   lines_.append(rejection_.header_lines());
   if (request_state_.site != nullptr) append_cache_status();
-  finish_generated_headers();
+  // The edits may be the very work for which the site is refused.
+  const bool skips_edits =
+      request_state_.site != nullptr &&
+      rejection_.reason() == limits::reason_token(limits::ShedReason::kLag) &&
+      request_state_.worker_site_state().load->processor().is_exceeded(context_.loop().now_ms());
+  if (!skips_edits) finish_generated_headers();
   return write_generated_response(page.body(place_of_body(lines_)));
 }
 

@@ -9,8 +9,8 @@ OpenTunnels::OpenTunnels(EventLoop& loop, stats::ThreadCounters& counters,
                          std::atomic<std::uint64_t>& connections, std::function<void()> ended)
     : loop_(loop), counters_(counters), connections_(connections), on_ended_(std::move(ended)) {}
 
-void OpenTunnels::add(std::int64_t idle_timeout_ms, std::unique_ptr<Stream> client, SharedBytes from_client,
-                      std::unique_ptr<Stream> origin, SharedBytes to_client) {
+void OpenTunnels::add(std::uint32_t site_id, std::int64_t idle_timeout_ms, std::unique_ptr<Stream> client,
+                      SharedBytes from_client, std::unique_ptr<Stream> origin, SharedBytes to_client) {
   counters_.adjust_gauge(stats::kTunnels, +1);
   // An HTTP/2 stream has no socket of its own, and its connection is already counted.
   const std::uint64_t sockets = client->fd() >= 0 ? 1 : 0;
@@ -28,7 +28,7 @@ void OpenTunnels::add(std::int64_t idle_timeout_ms, std::unique_ptr<Stream> clie
         on_ended_();
       });
   Tunnel* key = tunnel.get();
-  tunnels_.emplace(key, std::move(tunnel));
+  tunnels_.emplace(key, Entry{std::move(tunnel), site_id, sockets != 0, loop_.now_us()});
 }
 
 void OpenTunnels::abort_all() {

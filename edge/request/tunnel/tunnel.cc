@@ -52,6 +52,12 @@ void Tunnel::abort() {
   stop_and_notify_owner();
 }
 
+void Tunnel::abort_now() {
+  abort();
+  cancellation_.cancel();
+  notify_owner();
+}
+
 void Tunnel::forward_both_directions() {
   if (has_ended_) return;
   forward_data(up_);
@@ -142,11 +148,14 @@ void Tunnel::stop_and_notify_owner() {
   client_->set_interest(false, false);
   origin_->set_interest(false, false);
   loop_.defer_to_end_of_iteration([this, token = cancellation_.token()] {
-    if (token.is_cancelled()) return;
-    // Move the callback out first: it destroys the tunnel, and would otherwise destroy itself while running.
-    const auto ended = std::move(ended_);
-    ended(*this, up_.bytes, down_.bytes);
+    if (!token.is_cancelled()) notify_owner();
   });
+}
+
+void Tunnel::notify_owner() {
+  // Move the callback out first: it destroys the tunnel, and would otherwise destroy itself while running.
+  const auto ended = std::move(ended_);
+  ended(*this, up_.bytes, down_.bytes);
 }
 
 }  // namespace meridian::edge

@@ -31,6 +31,8 @@ class Tunnel {
   Tunnel& operator=(const Tunnel&) = delete;
   // Resets both connections and ends the tunnel.
   void abort();
+  // Like abort(), but calls `ended` at once. The tunnel must not be on the call stack.
+  void abort_now();
 
  private:
   // The state of one direction of the tunnel.
@@ -52,6 +54,7 @@ class Tunnel {
   WriteResult send(Direction& direction, std::string_view bytes);
   void update_poll_events(Stream& stream, const Direction& out, const Direction& in);
   void stop_and_notify_owner();
+  void notify_owner();
 
   EventLoop& loop_;
   Options options_;

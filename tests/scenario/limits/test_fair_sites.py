@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import random
 import resource
 import signal
 
@@ -16,6 +17,7 @@ FRESH, NO_STORE = {"Cache-Control": "max-age=3600"}, {"Cache-Control": "no-store
 NOISY, QUIET = "noisy.test", "quiet.test"
 SHED, LIMITS = "meridian_edge_site_shed_total", "meridian_edge_limit_reached_total"
 GZIP = {"Accept-Encoding": "gzip"}
+UPGRADE = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Key": "k"}
 
 
 @pytest.fixture
@@ -37,10 +39,10 @@ def site(app, host, **keys):
 
 @pytest.fixture
 def shared_edge(start, tmp_path, app):
-    def start_edge(hosts=(NOISY, QUIET), descriptors=1024, **top):
+    def start_edge(hosts=(NOISY, QUIET), descriptors=1024, noisy=None, **top):
         file = tmp_path / "edge.yaml"
         file.write_text(json.dumps({"listen": [{"address": "127.0.0.1:0"}], "admin": {"address": "127.0.0.1:0"}, "workers": 1,
-                                    "sites": [site(app, host) for host in hosts], **top}))
+                                    "sites": [site(app, host, **(noisy if noisy and host == NOISY else {})) for host in hosts], **top}))
         process = start("meridian-edge", "--config", file, preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors)))
         return Edge(process, file, admin=True)
 
@@ -79,6 +81,71 @@ def test_hanging_origins_leave_connections_for_other_sites(shared_edge, held, li
     assert served.metric(SHED, site=NOISY) > 0
     held.close()
     until(lambda: served.get("/pass", host=NOISY).status == 200)
+
+
+def switch_protocols(connection, _):
+    connection.sendall(Say(101, UPGRADE).head)
+    with contextlib.suppress(OSError):
+        connection.recv(1)
+    return False
+
+
+@pytest.mark.parametrize("limit", [{"descriptors": 128}, {"limits": {"connections": 40}}], ids=["descriptors", "connections"])
+@pytest.mark.parametrize("path, fields", [("/hit", {}), ("/large", {}), ("/hit", {"Content-Length": "9"}), ("/socket", UPGRADE)],
+                         ids=["idle", "slow-hit", "upload", "tunnel"])
+def test_site_with_the_most_connections_gives_way(shared_edge, held, app, limit, path, fields):
+    served = shared_edge(noisy={"rules": [{"path": "/hit", "respond": 200}]}, **limit)
+    app.say("/large", Say(200, FRESH, b"x" * (1 << 20)))
+    app.say("/socket", switch_protocols)
+    served.get("/large", host=NOISY)
+    kept = held.enter_context(served.client())
+    assert [kept.ask("/hit", host=host).status for host in (NOISY, QUIET)] == [200, 200]
+    for _ in range(100):
+        hold(held, served, path, fields).read_response(head_only=True)
+        assert kept.ask("/hit", host=QUIET).body == b"quiet"
+    assert_quiet_site_is_served(served)
+
+
+COSTLY = "a[ab]{400}c"
+COSTLY_RULE = {"rules": [{"when": {"header": ["X-T=~" + COSTLY]}, "deny": 403}]}
+COSTLY_HEADER = {"X-A": "{header:X-T|replace %s x}" % COSTLY}
+
+
+def send_burst(served, texts):
+    """Returns the responses to requests that the edge finds all at once."""
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(served.client()) for _ in texts]
+        for client in clients:
+            client.ask("/hit", host=NOISY)
+        served.process.signal(signal.SIGSTOP)
+        try:
+            for client, text in zip(clients, texts):
+                client.request("/hit", fields={"X-T": text}, host=NOISY)
+        finally:
+            served.process.signal(signal.SIGCONT)
+        return [client.read_response() for client in clients]
+
+
+def costly_texts(count):
+    return ["".join(random.Random(seed).choices("ab", (8, 1), k=2500)) for seed in range(count)]
+
+
+@pytest.mark.parametrize("settings", [COSTLY_RULE, {"response_headers": COSTLY_HEADER}], ids=["condition", "template"])
+def test_site_is_refused_beyond_its_share_of_processor_time(shared_edge, held, settings):
+    served = shared_edge(noisy=settings)
+    refused = [got for got in send_burst(served, costly_texts(200)) if got.status == 503]
+    assert 0 < len(refused) == served.metric(SHED, site=NOISY) < 200
+    assert all("overload-lag" in got["Cache-Status"] and not got["X-A"] for got in refused)
+    assert_quiet_site_is_served(served)
+    until(lambda: served.get("/hit", host=NOISY).status == 200)
+
+
+def test_overestimated_work_is_not_refused(shared_edge, held):
+    assert {got.status for got in send_burst(shared_edge(noisy=COSTLY_RULE), ["b" * 8000] * 50)} == {200}
+
+
+def test_single_site_may_use_all_processor_time(shared_edge, held):
+    assert {got.status for got in send_burst(shared_edge([NOISY], noisy=COSTLY_RULE), costly_texts(24))} == {200}
 
 
 def test_single_site_may_use_all_connections(shared_edge, held, app):
