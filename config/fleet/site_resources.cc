@@ -58,7 +58,7 @@ class ResourceUseCollector {
     visit(*this, const_cast<SiteConfig&>(settings->values));
   }
 
-  // Of a fleet, these parts are skipped: sites are listed one by one, and only control nodes use `acme`.
+  // The collector skips these parts of a fleet. Callers list each site, and only control nodes use `acme`.
   void blocks(std::string_view, std::vector<SiteConfig>&, std::size_t, std::size_t, std::string_view) {}
   void optional_block(std::string_view, std::optional<SiteDefaultsConfig>&, std::string_view) {}
   void optional_block(std::string_view, std::optional<AcmeConfig>&, std::string_view) {}

@@ -320,8 +320,14 @@ void ValueEscaper::append(const TemplateValue& value) {
   // Some places search the text so far.
   const std::size_t searched = place_ < kText ? to_.size() - begin_ : 0;
   if (!spend_work(100 + searched + kWorkPerOutputByte * value.text.size(), "expanding a template")) return;
-  if ((place_ == kHeader || place_ == kParameters) && std::ranges::all_of(value.text, is_ascii_alnum))
+  if ((place_ == kHeader || place_ == kParameters) &&
+      std::ranges::all_of(value.text, [](char c) { return is_ascii_alnum(c); }))
     return static_cast<void>(to_.append(value.text));
+  append_encoded(value);
+}
+
+void ValueEscaper::append_encoded(const TemplateValue& value) {
+  using enum TemplatePlace;
   switch (place_) {
     case kUrl:
       return append_url_part({value.text, value.kind}, begin_, to_);

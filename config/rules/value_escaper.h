@@ -42,6 +42,7 @@ class ValueEscaper {
   void append(const TemplateValue& value);
 
  private:
+  [[gnu::noinline]] void append_encoded(const TemplateValue& value);
   void scan();
   void append_to_header(const TemplateValue& value);
   void append_to_markup(const TemplateValue& value);

@@ -20,6 +20,19 @@
 #include "origin/upstream/fetch/attempt_tracer.h"
 
 namespace meridian::edge {
+namespace {
+
+// Charges costly work to the site. Returns a failed fetch if the budget is exceeded, and otherwise nullptr.
+std::unique_ptr<upstream::UpstreamFetch> settle_work_budget(const WorkBudget& budget,
+                                                            const FetchContext& scope,
+                                                            upstream::FetchHandler& handler) {
+  if (!limits::ProcessorShare::is_costly(budget)) return nullptr;
+  scope.site_state().load->processor().record_costly_work(scope.context.loop().now_ms());
+  if (!budget.is_exceeded()) return nullptr;
+  return std::make_unique<FailedFetch>(scope.context.loop(), config::request_budget_error(budget), handler);
+}
+
+}  // namespace
 
 void OriginRequest::set_client_request(ClientRequestView&& request, bool is_background) {
   request_ = std::move(request);
@@ -140,11 +153,7 @@ std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_with_actions(std::s
                                                                           upstream::FetchHandler& handler) {
   WorkBudget budget(config::kRequestWork);
   const bool is_acceptable = budget.run([this] { return rewrite_target(); });
-  if (limits::ProcessorShare::is_costly(budget))
-    scope_.site_state().load->processor().record_costly_work(scope_.context.loop().now_ms());
-  if (budget.is_exceeded())
-    return std::make_unique<FailedFetch>(scope_.context.loop(), config::request_budget_error(budget),
-                                         handler);
+  if (auto refusal = settle_work_budget(budget, scope_, handler)) return refusal;
   if (!is_acceptable) {
     return std::make_unique<FailedFetch>(scope_.context.loop(), config::unacceptable_rewrite_error(),
                                          handler);
@@ -173,11 +182,7 @@ std::unique_ptr<upstream::UpstreamFetch> OriginRequest::send_once(std::string_vi
   WorkBudget budget(config::kRequestWork);
   const upstream::UpstreamRequest upstream_request =
       budget.run([&] { return build_origin_request(head, conditions); });
-  if (limits::ProcessorShare::is_costly(budget))
-    scope_.site_state().load->processor().record_costly_work(scope_.context.loop().now_ms());
-  if (budget.is_exceeded())
-    return std::make_unique<FailedFetch>(scope_.context.loop(), config::request_budget_error(budget),
-                                         handler);
+  if (auto refusal = settle_work_budget(budget, scope_, handler)) return refusal;
   if (!scope_.view->peers) return scope_.site_state().group->start_fetch(upstream_request, handler);
   std::unique_ptr<upstream::UpstreamFetch> fetch;
   if (may_use_peers && (request_.caching_edge_id || (!request_.skips_peers && may_use_peer_caches())))

@@ -43,7 +43,7 @@ RE2::Options regex_options(std::int64_t max_bytes) {
 }
 
 // Returns false if `text` lacks the start of an expression's required text, in any case.
-bool may_contain(std::string_view text, std::string_view required) {
+[[gnu::noinline]] bool may_contain(std::string_view text, std::string_view required) {
   if (required.size() < kIndexedBytes) return true;
   required = required.substr(0, 16);
   if (!spend_work(100 + text.size() / 8, kMatchingRegexes)) return false;
@@ -124,7 +124,7 @@ Result<Regex> Regex::compile(std::string_view expression) {
 
 const RegexProfile& Regex::profile() const { return compiled_->profile; }
 
-bool Regex::spend_on_search(std::size_t bytes) const {
+[[gnu::always_inline]] inline bool Regex::spend_on_search(std::size_t bytes) const {
   return spend_work(100 + profile().search_cost.of_text(bytes), kMatchingRegexes);
 }
 

@@ -167,7 +167,7 @@ def redirects(count):
 
 
 def test_growing_expressions_are_evicted_and_still_match(tmp_path):
-    rng = random.Random(1)
+    rng, statuses = random.Random(1), []
     with confined(tmp_path, 128, workers=2) as served:
         served.settings["sites"][0]["rules"] = [
             {"path": f"/file/10/{rule}", "when": {"header": [f"X-T=~a[ab]{{14}}[c]{rule}[-]{i}[z]" for i in range(100)]}, "deny": 403}
@@ -178,6 +178,8 @@ def test_growing_expressions_are_evicted_and_still_match(tmp_path):
             with Client(served.plain) as client:
                 got = client.ask(f"/file/10/{rule}", fields=[("X-T", f"{letters}c{rule}-99z")])
             assert got.status in ((403, 503) if letters[-15] == "a" else (200, 503))
+            statuses.append(got.status)
+        assert {200, 403} <= set(statuses[20:])
         until(served.stores)
 
 
