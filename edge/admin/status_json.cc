@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "config/fleet/allowed_files.h"
 #include "edge/listen/listener_tls.h"
 #include "edge/origins/client_certificates.h"
 #include "edge/problems/problem_list.h"
@@ -136,7 +135,7 @@ void write_link_status(const Server& server, wire::JsonWriter& json) {
   }
   const ControlLinkStatus link = server.control_thread()->status();
   json.begin_object();
-  if (link.has_servers && config::allows_all_files(server.config()))
+  if (link.has_servers && std::ranges::count(server.config().allow_files, "/") != 0)
     json.key("allows_all_files").boolean(true);
   json.key("applied_seq").number(link.durable.seq);
   json.key("distrusts_stored").boolean(link.distrusts_cache);
