@@ -158,6 +158,7 @@ void ControlNodeProcess::create_components() {
   log_ = std::make_unique<ClusterLog>(*loop_, *store_, node_name(config_), log_limits(config_));
   thread_ = std::make_unique<BlockingThread>("compute", *loop_);
   purge_thread_ = std::make_unique<BlockingThread>("purges", *loop_);
+  plan_thread_ = std::make_unique<BlockingThread>("plans", *loop_);
   map_thread_ = std::make_unique<BlockingThread>("steering", *loop_);
   const auto complain = [](const std::string& why) {
     process_logger().error("cannot compact the log, which keeps growing: " + why);
@@ -241,6 +242,7 @@ void ControlNodeProcess::create_components() {
                                     steering_.get(),
                                     targets_.get(),
                                     live_.get()};
+  parts.plan_thread = plan_thread_.get();
   parts.observers = observers_.get();
   parts.joins = joins_.get();
   parts.has_default_health = config_.has_default_health;

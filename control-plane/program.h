@@ -97,6 +97,7 @@ class ControlNodeProcess {
   LogBackupSource* copier_ = nullptr;
   std::unique_ptr<BlockingThread> thread_;        // runs long computations
   std::unique_ptr<BlockingThread> purge_thread_;  // thread for processing large purges
+  std::unique_ptr<BlockingThread> plan_thread_;   // thread for the plans of configurations
   std::unique_ptr<BlockingThread> map_thread_;    // thread for computing the steering map
   std::unique_ptr<ClusterLog> log_;
   std::unique_ptr<LeaderElection> leadership_;

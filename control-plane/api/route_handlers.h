@@ -56,6 +56,7 @@ class RouteHandlers {
     RouteHandler* joins = nullptr;
     bool has_default_health = false;
     const SecretCipher* secret_cipher = nullptr;
+    BlockingThread* plan_thread = nullptr;  // like `thread`, for the plans of configurations
   };
   explicit RouteHandlers(const Dependencies& parts);
 
@@ -68,7 +69,6 @@ class RouteHandlers {
   LogRoutes log_;
   PurgeRoutes purges_;
   TokenRoutes tokens_;
-  std::unique_ptr<BlockingThread> plan_thread_;
   ConfigRoutes config_;
   BackupRoutes backup_;
   RouteHandler* const edges_;

@@ -57,6 +57,7 @@ struct Node {
       : loop(on),
         thread("test", loop),
         purge_thread("test", loop),
+        plan_thread("test", loop),
         store(loop, cluster),
         log(loop, store, name, ClusterLog::Limits{1000, 1 << 20, 500}),
         leadership(loop, store, log, 1000),
@@ -81,6 +82,7 @@ struct Node {
   RouteHandlers::Dependencies parts(stats::MetricsRegistry& registry) {
     RouteHandlers::Dependencies parts{loop,  store,   log,     streams,      registry,
                                       rates, rollout, &thread, &purge_thread};
+    parts.plan_thread = &plan_thread;
     parts.console = &console;
     parts.logger = [this](const std::string& what) { said.push_back(what); };
     return parts;
@@ -99,6 +101,7 @@ struct Node {
   std::vector<std::string> said;  // on standard error
   BlockingThread thread;
   BlockingThread purge_thread;
+  BlockingThread plan_thread;
   MemoryStore store;
   ClusterLog log;
   LeaderElection leadership;

@@ -45,7 +45,7 @@ def test_a_new_fleet_is_strict(fleet):
 def test_a_viewer_reports_only_from_the_address_of_a_name_server(fleet):
     fleet.settings["strict_access"] = True
     _, join_token = fleet.init()
-    fleet.meridian("config", "apply", "fleet.yaml", "--yes")
+    fleet.meridian("config", "apply", "fleet.yaml", "--yes", "--wait")
     token = viewer(fleet, "anybody")
     report = {"host": "invented", "listen": [], "old_geo_files": [{"file": "a", "cause": "an invented notice"}]}
     status, text = ask(fleet, "/v1/name-servers/report", token, report)

@@ -133,7 +133,7 @@ TEST_F(ApiConfigTest, StagesThatTheLogHasNoRoomForAreRefused) {
 // A long document takes a second to check: others are answered meanwhile.
 TEST_F(ApiConfigTest, DocumentsAreCheckedBesideTheLoop) {
   std::promise<void> gate;
-  first_.thread.submit_job(
+  first_.plan_thread.submit_job(
       [open = gate.get_future().share()] {
         open.wait();
         return true;
@@ -149,8 +149,8 @@ TEST_F(ApiConfigTest, DocumentsAreCheckedBesideTheLoop) {
   EXPECT_EQ(plan->status(), 0);
   // Whoever may apply one does not stand behind those who only look.
   auto applied = first_.ask("POST", "/v1/config", admin_.text, body("a"), "", follows(0));
-  gate.set_value();
   EXPECT_EQ(answered(std::move(applied))->status(), 201);
+  gate.set_value();
   turn_until([&] { return plan->status() != 0 && others.back()->status() != 0; });
   EXPECT_EQ(plan->status(), 200) << plan->text();
   EXPECT_EQ(others.back()->status(), 200);
