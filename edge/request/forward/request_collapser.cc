@@ -26,6 +26,15 @@ bool has_expired_in_transit(const Fill& fill, std::int64_t now_s) {
          -times.remaining_ttl_s(now_s) > std::int64_t{times.stale_revalidate_s};
 }
 
+representation::DeliveryPlan plan_single_range(const RequestState& request_state, const FillHead& head) {
+  http::FieldList fields;
+  http::parse_header_block(head.block, fields);
+  const representation::DeliveryTerms terms{representation::DeliveryTerms::Ranges::kSingle};
+  return representation::plan_delivery(request_state.intent(),
+                                       {head.status, fields, head.length, head.meta.response_time_s, terms},
+                                       request_state.range_limits());
+}
+
 }  // namespace
 
 std::string RequestCollapser::full_body_collapse_key() const {
@@ -186,16 +195,7 @@ std::optional<stats::Refetch> RequestCollapser::check_range(const Fill& fill) co
   if (!request_state_.is_range_request() || !fetches_part() || shares_only_equal_ranges() ||
       (head.status != 206 && (head.status != 200 || head.answers_range)))
     return std::nullopt;
-  http::FieldList fields;
-  http::parse_header_block(head.block, fields);
-  const representation::DeliveryPlan plan =
-      representation::plan_delivery(request_state_.intent(),
-                                    {head.status,
-                                     fields,
-                                     head.length,
-                                     head.meta.response_time_s,
-                                     {representation::DeliveryTerms::Ranges::kSingle}},
-                                    request_state_.range_limits());
+  const representation::DeliveryPlan plan = plan_single_range(request_state_, head);
   if (plan.action == kAsItIs && !http::parse_range(request_state_.head().fields.value(http::FieldId::kRange),
                                                    request_state_.range_limits()))
     return std::nullopt;
@@ -207,6 +207,13 @@ std::optional<stats::Refetch> RequestCollapser::check_range(const Fill& fill) co
   return plan.action == kNotModified || (plan.action == kRanges && is_near)
              ? std::nullopt
              : std::optional(stats::Refetch::kOtherRange);
+}
+
+bool RequestCollapser::is_range_ahead_of(const Fill& fill) const {
+  const representation::DeliveryPlan plan = plan_single_range(request_state_, fill.head());
+  return plan.action == representation::DeliveryPlan::Action::kRanges &&
+         plan.selection.single.first > plan.body_offset &&
+         plan.selection.single.first >= plan.body_offset + fill.body().size();
 }
 
 bool RequestCollapser::should_fetch_all_ranges(std::uint64_t length) const {

@@ -75,6 +75,8 @@ class RequestCollapser {
   // Returns nullopt if another request's response will soon reach this request's range. Otherwise returns the
   // reason for another fetch.
   std::optional<stats::Refetch> check_range(const Fill& fill) const;
+  // Returns true if the request's range begins within the fill's body, at a byte that has not arrived.
+  bool is_range_ahead_of(const Fill& fill) const;
 
   // Returns a FetchPlan in which only the keys and the purpose are filled in.
   FetchPlan make_fetch_plan() const;

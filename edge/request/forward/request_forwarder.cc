@@ -91,6 +91,7 @@ void RequestForwarder::mark_response_as_private() {
 }
 
 Step RequestForwarder::start() {
+  range_wait_ = RangeWait::kNone;
   if (request_state_.site->has_base_path && http::has_traversal_above_root(request_state_.head().path)) {
     return rejection_.reject(400, {ErrorCode::kInvalid, ErrorSource::kClient, false,
                                    "the path leads out of the site: it has more \"..\" than folders"});
@@ -247,7 +248,28 @@ Step RequestForwarder::await_response_head() {
   if (!fill_.is_leader() && (view.result == Fill::Result::kPrivate || view.body == BodyState::kBroken ||
                              is_for_anonymous_only(request_state_, fill, view.result)))
     return refetch_unshared();
-  return fill.published_object() ? Step::kRevalidated : Step::kStream;
+  if (fill.published_object()) return Step::kRevalidated;
+  return view.result == Fill::Result::kShared && request_state_.is_range_request()
+             ? await_start_of_range(view.body)
+             : Step::kStream;
+}
+
+// Delays the response's head while a shared fetch receives the bytes before the client's range. If the fetch
+// breaks there, the request can still start over.
+Step RequestForwarder::await_start_of_range(BodyState body) {
+  const Fill& fill = fill_.fill();
+  const bool uses_wider_fetch =
+      fill_.is_leader() ? outcome_.refetches.has(stats::Refetch::kAllRanges)
+                        : selects_variant(request_state_, fill.head()) && !collapser_.check_range(fill);
+  if (body == BodyState::kComplete || !uses_wider_fetch || !collapser_.is_range_ahead_of(fill))
+    return Step::kStream;
+  if (body == BodyState::kBroken) return refetch_unshared();
+  // A body that is not stored advances only while its readers do.
+  const bool is_stored = fill.body().is_retaining_whole_body() || fill.body().backing_store();
+  if (!is_stored || range_wait_ == RangeWait::kTimedOut) return Step::kStream;
+  if (std::exchange(range_wait_, RangeWait::kRunning) == RangeWait::kNone)
+    head_timer_.arm(request_state_.cache_config().collapse_wait_ms);
+  return Step::kWait;
 }
 
 // Called when this request waited for another request's fetch but cannot use its response. All such requests
@@ -284,6 +306,10 @@ Step RequestForwarder::serve_stale(std::string_view reason, int origin_status) {
 // Handles the timeout for the response head. Serves the stale response if that is allowed, and lets the fetch
 // continue. Otherwise this request stops waiting for another request's fetch, and starts its own.
 Step RequestForwarder::on_response_head_timeout() {
+  if (range_wait_ == RangeWait::kRunning) {
+    range_wait_ = RangeWait::kTimedOut;
+    return Step::kAwaitHead;
+  }
   const config::CachePolicyConfig& cache = request_state_.cache_config();
   if (!may_use_stale_when_slow(request_state_, stored_) ||
       (!fill_.is_leader() && cache.collapse_wait_ms < cache.stale_wait_ms)) {

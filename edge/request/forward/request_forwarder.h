@@ -94,6 +94,7 @@ class RequestForwarder final : private FetchRequester {
   Step refuse_or_serve_stale();
   bool try_follow_fill(std::shared_ptr<Fill> fill);
   Step start_fetch_as_leader(std::shared_ptr<Fill> fill, bool is_shared, bool may_store);
+  Step await_start_of_range(BodyState body);
   Step refetch_unshared();
   Step serve_stale(std::string_view reason, int origin_status = 0);
   Step on_response_head_timeout();
@@ -116,6 +117,8 @@ class RequestForwarder final : private FetchRequester {
   // The request's own fetch, owned by the event loop. Non-null while the request body may be sent to it.
   OriginFetch* fetch_ = nullptr;
   std::uint64_t request_body_bytes_ = 0;
+  enum class RangeWait : std::uint8_t { kNone, kRunning, kTimedOut };
+  RangeWait range_wait_ = RangeWait::kNone;
   bool is_hit_for_miss_ = false;  // if true, the request does not wait for other requests' fetches
 
   UpgradedConnection upgrade_;

@@ -55,6 +55,29 @@ def test_second_range_fetches_all_and_the_log_says_so(edge, app, tmp_path):
     assert file.ranges() == ["bytes=3-4", "bytes=0-"]
 
 
+@pytest.mark.parametrize("shared", ["bytes=0-", ""], ids=["its own fetch of all ranges", "another client's fetch"])
+def test_range_starts_over_if_a_shared_fetch_breaks_before_it(edge, app, shared):
+    cut = Gate(keep=False)
+
+    def cut_the_shared_fetch(number, asked, status, fields, body):
+        cut.first = Say(status, fields, body).head + body[:100]
+        return cut if asked["Range"] == shared else None
+
+    file = RangeOrigin(BODY, change=cut_the_shared_fetch)
+    app.say("/a", file)
+    served = edge(app)
+    with served.client() as first, served.client() as second:
+        first.request("/a", fields={"Range": "bytes=0-1"} if shared else {})
+        first.read_response(head_only=not shared)
+        second.request("/a", fields={"Range": "bytes=1500-1502"})
+        cut.wait_reached()
+        until(lambda: served.metric("meridian_edge_fills_running") == 1)
+        file.become(BODY[::-1], '"two"')
+        cut.open()
+        got = second.read_response()
+    assert (got.status, got.whole, got.body, got["ETag"]) == (206, True, b"987", '"two"')
+
+
 def test_several_ranges_are_served_from_the_cache_after_the_first_request(stage):
     path = stage.say(Say(206, {**HOUR, "Content-Type": "multipart/byteranges; boundary=b"}, "--b--"), RangeOrigin(BODY))
     ranges = {"Range": "bytes=0-1,5-6"}
