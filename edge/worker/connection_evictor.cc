@@ -23,20 +23,24 @@ void ConnectionEvictor::evict_connection(http::ServerConnection& connection) {
 }
 
 // Closes a batch of the connections of the site that holds the most, and returns their number. Idle ones go
-// first, and then the newest, so a flood displaces itself and long transfers can finish.
+// first, and then the newest, so a flood displaces itself and long transfers can finish. Connections without
+// a request count as one more site, whose oldest go first.
 std::size_t ConnectionEvictor::evict_from_largest_site(stats::OverloadCause cause) {
   constexpr std::size_t kAlwaysKept = 4, kNegligibleDivisor = 16, kBatchDivisor = 32, kScannedPerMs = 512;
   if (!shares_connections() || context_.loop().now_ms() < next_site_scan_ms_) return 0;
   struct Candidate {
-    std::int64_t idle_since_ms;
+    std::int64_t unused_since;  // comparable only within a site
     std::int64_t opened_us;
     http::ServerConnection* connection;
     Tunnel* tunnel;
   };
   std::map<std::uint32_t, std::vector<Candidate>> by_site;
   for (const auto& [connection, owned] : connections_) {
-    by_site[owned.site_id()].push_back({connection->idle_since_ms().value_or(INT64_MAX),
-                                        owned.tracker ? owned.tracker->opened_us() : 0, connection, nullptr});
+    const std::int64_t opened_us = owned.tracker ? owned.tracker->opened_us() : 0;
+    const bool has_no_request = owned.site_id() == ConnectionSiteTracker::kNoRequestYet;
+    by_site[owned.site_id()].push_back(
+        {has_no_request ? opened_us : connection->idle_since_ms().value_or(INT64_MAX), opened_us, connection,
+         nullptr});
   }
   for (const auto& [tunnel, entry] : tunnels_.entries()) {
     if (entry.has_socket) by_site[entry.site_id].push_back({INT64_MAX, entry.opened_us, nullptr, tunnel});
@@ -56,7 +60,7 @@ std::size_t ConnectionEvictor::evict_from_largest_site(stats::OverloadCause caus
   const std::size_t count = 1 + held.size() / kBatchDivisor;
   const auto end = held.begin() + static_cast<std::ptrdiff_t>(count);
   std::partial_sort(held.begin(), end, held.end(), [](const Candidate& a, const Candidate& b) {
-    return std::tie(a.idle_since_ms, b.opened_us) < std::tie(b.idle_since_ms, a.opened_us);
+    return std::tie(a.unused_since, b.opened_us) < std::tie(b.unused_since, a.opened_us);
   });
   for (auto each = held.begin(); each != end; ++each) {
     if (each->tunnel != nullptr) {

@@ -194,9 +194,9 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
   const http::ServerLimits& limits = context_.current_site_view()->limits;
   http::ServerConnectionOwner& owner =
       is_reserved ? static_cast<http::ServerConnectionOwner&>(reserved_) : *this;
-  auto tracker = evictor_.shares_connections()
-                     ? std::make_unique<ConnectionSiteTracker>(owner, requests_, loop_.now_us())
-                     : nullptr;
+  auto tracker = evictor_.shares_connections() ? std::make_unique<ConnectionSiteTracker>(
+                                                     owner, requests_, new_connections_, loop_.now_us())
+                                               : nullptr;
   http::ServerConnectionOwner& host = tracker ? *tracker : owner;
   auto server = offers_http2
                     ? http::h2::negotiate_http_version(
@@ -308,6 +308,16 @@ bool Worker::admit_connection(bool may_evict) {
   if (may_evict && evictor_.evict_from_largest_site(stats::OverloadCause::kDescriptors) > 0) return true;
   record_rejected_connection(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
   return false;
+}
+
+// The site of a new connection is unknown, so a refusal could hit any site. While room is short, further
+// clients therefore wait in the kernel's queue until the earlier ones have sent their requests.
+bool Worker::should_delay_accepts() {
+  constexpr std::size_t kAlwaysAccepted = 8, kShareDivisor = 8;
+  return new_connections_.count(loop_.now_us()) >
+             std::max(kAlwaysAccepted, connections_.size() / kShareDivisor) &&
+         (context_.connection_share().is_short(context_.current_site_view()->table->config()) ||
+          context_.memory_pressure().ratio >= limits::MemoryPressure::kStopStoringFrom);
 }
 
 // If this frees no descriptor, the new client uses one from the reserve; see ReservedConnections.

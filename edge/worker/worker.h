@@ -129,6 +129,7 @@ class Worker final : public http::ServerConnectionOwner,
   void on_missing_certificate(std::string_view host) override;
   // Implementation of FdExhaustionPolicy.
   int first_reserved_fd() const override;
+  bool should_delay_accepts() override;
   void close_expendable_connections() override;
   void on_client_rejected() override;
   void drain_connections();
@@ -170,6 +171,7 @@ class Worker final : public http::ServerConnectionOwner,
   std::unordered_map<ProxyHeaderReader*, std::unique_ptr<ProxyHeaderReader>> proxied_;
   const int descriptor_limit_;
   const unsigned workers_;
+  NewConnectionCounter new_connections_;
   ConnectionEvictor evictor_;
   std::size_t evicted_for_memory_ = 0;  // evicted connections that no new one has replaced yet
   std::map<DrainTarget, std::unique_ptr<RegionPrefetch>> prefetches_;

@@ -19,6 +19,7 @@ constexpr int kAcceptsPerIteration = 64;
 // Connections on reserved descriptors displace each other, so they must be read before more arrive.
 constexpr int kMaxReservedAccepts = 32;
 constexpr std::int64_t kPauseMs = 100;
+constexpr std::int64_t kDelayMs = 2;
 
 int open_reserve() { return ::open("/dev/null", O_RDONLY | O_CLOEXEC); }
 
@@ -71,8 +72,15 @@ class Listener::Impl final : private FdHandler {
     for (int i = 0; has_more && i < batch_ && reserved_accepts_ < kMaxReservedAccepts; ++i) {
       has_more = accept_one();
       if (!scope.alive()) return;
+      if (has_more && descriptor_reserve_ != nullptr && descriptor_reserve_->should_delay_accepts())
+        return pause(kDelayMs);
     }
     batch_ = std::clamp(has_more ? batch_ * 2 : batch_ / 2, kAcceptsPerIteration, max_batch_);
+  }
+
+  void pause(std::int64_t duration_ms) {
+    watch_.set_interest(false, false);
+    resume_.arm(duration_ms);
   }
 
   // Accepts one connection. Returns false if no more can be accepted now.
@@ -94,8 +102,7 @@ class Listener::Impl final : private FdHandler {
     ++errors_;
     if (descriptor_reserve_ != nullptr) descriptor_reserve_->on_client_rejected();
     shed_one();
-    watch_.set_interest(false, false);
-    resume_.arm(kPauseMs);
+    pause(kPauseMs);
     return false;
   }
 

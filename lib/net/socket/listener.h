@@ -44,6 +44,8 @@ class FdExhaustionPolicy {
  public:
   // Returns the lowest reserved descriptor number; see lib/net/socket/descriptors.h.
   virtual int first_reserved_fd() const = 0;
+  // Called after each accept. Returns true to leave further clients in the kernel's queue for a moment.
+  virtual bool should_delay_accepts() = 0;
   // Closes expendable connections to free low-numbered descriptors. Called when a new client gets a
   // descriptor number of first_reserved_fd() or above. The listener then moves the client to the lowest free
   // number, and accepts it even if that number is still reserved.

@@ -106,6 +106,24 @@ def test_site_with_the_most_connections_gives_way(shared_edge, held, app, limit,
     assert_quiet_site_is_served(served)
 
 
+@pytest.mark.parametrize("limit", [{"descriptors": 200}, {"limits": {"connections": 120}}], ids=["descriptors", "connections"])
+@pytest.mark.parametrize("sent", [b"", b"GET /slow HTTP/1.1\r\n", b"GET /slow HTTP/1.1\r\nHost: noisy.test\r\n\r\n"],
+                         ids=["silent", "partial", "hanging"])
+def test_new_clients_are_served_within_a_burst_of_connections(shared_edge, held, limit, sent):
+    served = shared_edge(**limit)
+    assert_quiet_site_is_served(served)
+    served.process.signal(signal.SIGSTOP)
+    try:
+        quiet = []
+        for _ in range(10):
+            for _ in range(50):
+                held.enter_context(served.client()).send(sent)
+            quiet.append(hold(held, served, "/hit", host=QUIET))
+    finally:
+        served.process.signal(signal.SIGCONT)
+    assert [client.read_response().body for client in quiet] == [b"quiet"] * 10
+
+
 COSTLY = "a[ab]{400}c"
 COSTLY_RULE = {"rules": [{"when": {"header": ["X-T=~" + COSTLY]}, "deny": 403}]}
 COSTLY_HEADER = {"X-A": "{header:X-T|replace %s x}" % COSTLY}
@@ -156,13 +174,13 @@ def test_single_site_may_use_all_connections(shared_edge, held, app):
 
 
 def test_light_site_is_served_on_reserved_descriptors(shared_edge, held):
-    served = shared_edge(descriptors=200, limits={"header_timeout": "10m"})
+    served = shared_edge(descriptors=200, limits={"header_timeout": "10m"}, noisy={"rules": [{"path": "/kept", "shed": False, "respond": 200}]})
     for _ in range(20):
         hold(held, served, "/slow")
 
     def is_noisy_site_refused():
         for _ in range(10):
-            held.enter_context(served.client())
+            hold(held, served, "/kept").read_response()
         return served.get("/hit", host=NOISY).status == 503
 
     until(is_noisy_site_refused)
