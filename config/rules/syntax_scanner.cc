@@ -1,6 +1,9 @@
 #include "config/rules/syntax_scanner.h"
 
 #include <algorithm>
+#include <initializer_list>
+#include <numeric>
+#include <utility>
 
 #include "lib/http/message.h"
 #include "lib/http/text/chars.h"
@@ -25,19 +28,89 @@ MarkupScanner::Content content_of_attribute(std::string_view name) {
   return std::ranges::count(kOfUrls, name) != 0 ? kUrl : kText;
 }
 
+bool is_script_name_char(char c) {
+  return http::is_letter(c) || http::is_digit(c) || c == '_' || c == '$' || c == '.' ||
+         static_cast<unsigned char>(c) >= 0x80;
+}
+
+std::uint64_t append_to_word(std::uint64_t word, char c) {
+  return word << 8U | static_cast<unsigned char>(c);
+}
+
+bool is_keyword(std::uint64_t word, std::initializer_list<std::string_view> keywords) {
+  return std::ranges::any_of(keywords, [word](std::string_view keyword) {
+    return word == std::accumulate(keyword.begin(), keyword.end(), std::uint64_t{0}, append_to_word);
+  });
+}
+
 }  // namespace
 
-void ScriptScanner::feed(char c) {
-  const char before = closer_;
-  const bool is_escaped = previous_ == '\\' && closer_ != '\n' && closer_ != '/';
-  if (!is_escaped && closer_ == 0) {
-    if (c == '"' || c == '\'' || c == '`') closer_ = c;
-    if (previous_ == '/' && (c == '/' || c == '*')) closer_ = c == '/' ? '\n' : '/';
-  } else if (!is_escaped && (closer_ == '/' ? c == '/' && previous_ == '*'
-                                            : c == closer_ || (c == '\n' && closer_ != '`'))) {
-    closer_ = 0;
+void ScriptScanner::end_literal() {
+  state_ = State::kCode;
+  previous_ = 0;
+  follows_operand_ = true;
+}
+
+void ScriptScanner::feed_code(char c, char previous) {
+  if (is_markup_space(c)) return;
+  const std::uint64_t word = std::exchange(word_, 0);
+  const bool followed_operand = std::exchange(follows_operand_, false);
+  if (is_script_name_char(c)) {
+    word_ = append_to_word(is_script_name_char(previous) ? word : 0, c);
+    follows_operand_ = true;
+  } else if (c == '"' || c == '\'' || c == '`') {
+    state_ = State::kString, quote_ = c;
+  } else if (c == '/') {
+    slash_follows_operand_ =
+        followed_operand &&
+        !is_keyword(word, {"await", "case", "delete", "do", "else", "in", "instanceof", "new", "of", "return",
+                           "throw", "typeof", "void", "yield", "..."});
+    if (!slash_follows_operand_) state_ = State::kRegex;
+  } else if (c == '(' || c == '{') {
+    brackets_ = brackets_ << 1U | (c == '(' && is_keyword(word, {"if", "while", "for", "with"}) ? 1U : 0U);
+  } else if (c == ')' || c == '}') {
+    const bool is_marked = (brackets_ & 1U) != 0;
+    brackets_ >>= 1U;
+    if (c == '}' && is_marked) state_ = State::kString, quote_ = '`';
+    // This takes "}" as the end of a block, because programs do not divide objects or functions.
+    follows_operand_ = c == ')' && !is_marked;
+  } else {
+    follows_operand_ = c == ']' || ((c == '+' || c == '-') && c == previous);
   }
-  previous_ = is_escaped || closer_ != before ? '\0' : c;
+}
+
+void ScriptScanner::feed(char c) {
+  using enum State;
+  const char previous = std::exchange(previous_, c);
+  if (state_ == kLineComment || state_ == kBlockComment) {
+    if (state_ == kLineComment ? c == '\n' : c == '/' && previous == '*') state_ = kCode, previous_ = 0;
+  } else if (previous == '\\') {
+    previous_ = 0;
+  } else if (state_ == kString) {
+    if (c == quote_ || (c == '\n' && quote_ != '`')) return end_literal();
+    if (quote_ == '`' && previous == '$' && c == '{') state_ = kCode, brackets_ = brackets_ << 1U | 1U;
+  } else if (state_ == kRegexClass) {
+    if (c == ']') state_ = kRegex;
+  } else if (previous == '/' && (c == '/' || c == '*')) {
+    state_ = c == '/' ? kLineComment : kBlockComment, previous_ = 0;
+    follows_operand_ = slash_follows_operand_;
+  } else if (state_ == kRegex) {
+    if (c == '[') state_ = kRegexClass;
+    if (c == '/' || c == '\n') end_literal();
+  } else {
+    feed_code(c, previous);
+  }
+}
+
+// In <meta content="0; url='...'">, a URL follows the delay.
+void MarkupScanner::find_refresh_url(std::string_view text) {
+  const std::string_view value = text.substr(value_offset_);
+  const bool ends_delay = content_ == Content::kText && value.size() > 1 && value.ends_with(';') &&
+                          value.find_first_not_of("0123456789. ") == value.size() - 1;
+  const bool precedes_url = content_ == Content::kUrl && (value == " " || value == "'" || value == "\"" ||
+                                                          http::equals_ignoring_case(value, "url=") ||
+                                                          http::equals_ignoring_case(value, "url ="));
+  if (ends_delay || precedes_url) content_ = Content::kUrl, value_offset_ = text.size();
 }
 
 void MarkupScanner::enter(State state, Content content) {
@@ -90,6 +163,7 @@ void MarkupScanner::feed(std::string_view text) {
     case State::kValue:
       if (quote_ == 0 && c == '>') return feed_tag(text);
       if (quote_ == 0 ? is_markup_space(c) : c == quote_) return enter(State::kTag);
+      if (tag_ == "meta") find_refresh_url(text);
       return script_.feed(text.ends_with("&quot;") ? '"' : text.ends_with("&#39;") ? '\'' : c);
     case State::kComment:
     case State::kCdata:

@@ -7,15 +7,27 @@
 // Incremental tokenizers, which tell ValueEscaper in which construct the text so far ends.
 namespace meridian::config {
 
-// Tracks the strings and comments of JavaScript and JSON.
+// Tracks the strings, comments, regular expressions and template literals of JavaScript and JSON.
 class ScriptScanner {
  public:
   void feed(char c);
-  bool is_in_code() const { return closer_ == 0; }
+  bool is_in_code() const { return state_ == State::kCode; }
+  bool is_at_start_of_regex() const { return state_ == State::kRegex && previous_ == '/'; }
 
  private:
-  char closer_ = 0;  // a quote, '\n' in a line comment, or '/' in a block comment
-  char previous_ = 0;
+  enum class State : std::uint8_t { kCode, kString, kLineComment, kBlockComment, kRegex, kRegexClass };
+  void feed_code(char c, char previous);
+  void end_literal();
+
+  State state_ = State::kCode;
+  char quote_ = 0;
+  char previous_ = 0;  // 0 if the character cannot begin a pair such as "/*"
+  // A slash after an operand is a division. Any other one begins a regular expression.
+  bool follows_operand_ = false;
+  bool slash_follows_operand_ = false;
+  std::uint64_t word_ = 0;  // the last eight characters of the last token, if that is a name
+  // A stack with one bit for each open bracket. It is set for the "(" of a condition, and for "${".
+  std::uint64_t brackets_ = 0;
 };
 
 // Tracks the tags, attributes, comments and raw text elements of HTML or XML.
@@ -37,6 +49,7 @@ class MarkupScanner {
 
  private:
   void feed_tag(std::string_view text);
+  void find_refresh_url(std::string_view text);
   void enter(State state, Content content = Content::kText);
 
   bool is_xml_;

@@ -172,6 +172,8 @@ bool is_json_scalar(std::string_view text) {
 void append_script_value(const TemplateValue& value, const ScriptScanner& scanner, bool is_json,
                          std::string& to) {
   if (scanner.is_in_code() && is_json_scalar(value.text)) return static_cast<void>(to.append(value.text));
+  // Two slashes would begin a comment.
+  if (scanner.is_at_start_of_regex() && value.text.empty()) to.append("(?:)");
   if (scanner.is_in_code()) to += '"';
   encode_value(value, '\\', to, [&](std::string_view rest) {
     const char c = rest[0];

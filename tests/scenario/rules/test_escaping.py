@@ -202,6 +202,33 @@ def test_body_is_escaped_for_its_final_type(edge, app, source):
     subprocess.run(["node", "-e", RUN_SCRIPTS], input=json.dumps(scripts), text=True, check=True)
 
 
+# In these productions, E stands for an expression.
+LITERALS = ["n", "1", "n++", "[1]", "n.in", "'\"/'", '"\'\\\\"', "`'/`", '/"/g', "/'\\/`/", '/[/"]/', "/=*'/", "/VALUE/", "put(VALUE)", "put('VALUE')",
+            'put("VALUE")', "put(`VALUE`)"]
+EXPRESSIONS = ["E / E", "(E) / E", "E + E", "typeof E", "E /* ' */", "/* \" */ E", "E // `\n", "`'${ E }\"`", "[E, E]", "({ a: E })", "(() => { return E })()"]
+STATEMENTS = ["E;", "if (E) E; else E;", "{ E } E;", "do E; while (0) E;"]
+
+
+def test_text_stays_text_in_generated_scripts(edge, app):
+    rng = random.Random(1)
+
+    def expand(production, depth):
+        return re.sub(r"\bE\b", lambda _: expand(rng.choice(EXPRESSIONS if rng.randrange(3) < depth else LITERALS), depth - 1), production)
+
+    bodies = [f"let n = 1; {expand(rng.choice(STATEMENTS), 3)} put(VALUE, 'VALUE')" for _ in range(2000 if SOAK else 200)]
+    ask = serve(edge, app, [{"respond": {"body": template(body), "headers": {"Content-Type": "text/javascript"}}} for body in bodies])
+    scripts = [(ask(index, text).body.decode(), text) for index in range(len(bodies)) for text in ("n", "", rng.choice(PIECES))]
+    subprocess.run(["node", "-e", RUN_SCRIPTS], input=json.dumps(scripts), text=True, check=True)
+
+
+@pytest.mark.parametrize("prefix", ["0;", "0;url=", "1.5 ; URL = '"])
+def test_text_does_not_change_the_target_of_a_meta_refresh(edge, app, prefix):
+    url = "/VALUE/file?a=VALUE"
+    ask = serve(edge, app, [{"respond": {"body": template(f'<meta content="{prefix}{url}" http-equiv=refresh>'), "headers": {"Content-Type": "text/html"}}}])
+    for text in texts():
+        assert parse_url(Page(ask(0, text).body.decode()).attributes["content"].removeprefix(prefix)) == parse_url(url), text
+
+
 @pytest.mark.parametrize("kind, body, text, expected", [
     ("text/html", '<a href="VALUE">', " Java\tScript:x", '<a href=" Java%09Script:x">'),
     ("text/html", '<a href="VALUE">', "JavaScript:x", '<a href="./JavaScript:x">'),
