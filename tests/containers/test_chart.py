@@ -27,8 +27,10 @@ EVERYTHING = {
     "dns": {"enabled": True, "pod": POD},
     "monitoring": {kind: {"enabled": True, "labels": {"release": "prometheus"}} for kind in ("serviceMonitors", "rules", "dashboards")},
 }
+STRICT = {"strict": True, "monitoring": {"serviceMonitors": {"tokenSecret": "metrics"}}}
 VARIANTS = {
     "defaults": [],
+    "strict": [EVERYTHING, STRICT],
     "everything": [EVERYTHING],
     "other-volumes": [EVERYTHING, {"edge": {"persistence": {"enabled": True, "storageClassName": "ssd"}}, "dns": {"persistence": {"enabled": False}}}],
     "plain-http": [{"fleet": {"existingConfigMap": "sites"}, "edge": {"https": {"enabled": False}, "service": {"type": "ClusterIP"}},
@@ -73,6 +75,7 @@ def test_sizes_and_times_follow_the_cache_and_the_drain(tmp_path):
     ({"control": {"enabled": False, "servers": ["https://control.test:7400"]}}, "control.tls.existingSecret must name"),
     ({"fleet": {"config": FLEET, "existingConfigMap": "sites"}}, "set only one"),
     ({"edge": {"autoscaling": {"enabled": True, "minReplicas": 11}}}, "above maxReplicas"),
+    ({"strict": True, "monitoring": {"serviceMonitors": {"enabled": True}}}, "serviceMonitors.tokenSecret"),
 ])
 def test_wrong_values_are_refused_by_name(tmp_path, values, message):
     ran = run_template(tmp_path, values)
@@ -89,6 +92,17 @@ def test_http3_opens_the_udp_port_from_the_service_to_the_listener(tmp_path, htt
     assert yaml.safe_load(edge["ConfigMap"]["data"]["edge.yaml"])["listen"][1]["tls"] == ({"http3": True} if http3 else {})
 
 
+def test_only_strict_restricts_metrics_and_files(tmp_path):
+    def restrictions(*values):
+        objects = render(tmp_path, EVERYTHING, *values)
+        control, edge = (yaml.safe_load(objects["ConfigMap", f"{RELEASE}-{name}"]["data"][f"{name}.yaml"]) for name in ("control", "edge"))
+        scrape, = objects["ServiceMonitor", f"{RELEASE}-control"]["spec"]["endpoints"]
+        return control.get("strict_access"), edge.get("allow_files"), scrape.get("authorization", {}).get("credentials")
+
+    assert restrictions() == (None, None, None)
+    assert restrictions(STRICT) == (True, ["/etc/ssl/certs", "/run/certificates", "/geo"], {"name": "metrics", "key": "token"})
+
+
 def test_monitoring_has_all_dashboards_and_rules(tmp_path):
     objects = render(tmp_path, EVERYTHING).values()
     boards = {name: json.loads(text) for each in objects if "grafana_dashboard" in each["metadata"]["labels"] for name, text in each["data"].items()}
@@ -102,7 +116,7 @@ def test_monitoring_has_all_dashboards_and_rules(tmp_path):
 
 
 def test_custom_resources_match_the_types_of_their_operators(tmp_path):
-    custom = [each for each in render(tmp_path, EVERYTHING).values() if each["apiVersion"] in ("cert-manager.io/v1", "monitoring.coreos.com/v1")]
+    custom = [each for each in render(tmp_path, EVERYTHING, STRICT).values() if each["apiVersion"] in ("cert-manager.io/v1", "monitoring.coreos.com/v1")]
     assert complaints(chart=custom) == {"chart": []}
 
 

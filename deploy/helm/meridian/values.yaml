@@ -16,6 +16,10 @@ image:
 #   name servers    name-server-secret, dns-cookie-secret
 secretName: meridian-credentials
 
+# Set this in a new release. The control nodes get `strict_access`, and the fleet configuration may name only files of the edges' mounted
+# volumes (`allow_files`). It is off by default so that an upgrade breaks no scraper or site.
+strict: false
+
 # The fleet configuration (docs/reference/fleet.md). A Job applies it whenever it changes.
 fleet:
   # The document, as a mapping or as text: --set-file fleet.config=fleet.yaml. Empty: the chart applies nothing.
@@ -123,7 +127,7 @@ networkPolicy: { enabled: true, monitoringNamespace: monitoring }
 
 monitoring:
   # These two need the Prometheus Operator. `labels` are those by which your Prometheus selects them.
-  # `tokenSecret` names a Secret whose key `token` is a viewer's token. Nodes with `control.config.strict_access` need it.
+  # `tokenSecret` names a Secret whose key `token` is a viewer's token. With `strict`, the control nodes need it.
   serviceMonitors: { enabled: false, labels: {}, interval: 15s, tokenSecret: "" }
   rules: { enabled: false, labels: {} }
   # One ConfigMap for each dashboard, for Grafana's sidecar.

@@ -13,6 +13,7 @@
   "join_secret" "/run/meridian/join-secret"
   "name_server_secret" "/run/meridian/name-server-secret"
   "default_health" true }}
+{{- if .Values.strict }}{{ $_ := set $defaults "strict_access" true }}{{ end }}
 {{- $config := mergeOverwrite $defaults (deepCopy $control.config) | toYaml }}
 apiVersion: v1
 kind: ConfigMap

@@ -22,13 +22,13 @@
 {{- $files := list "/etc/ssl/certs" "/run/certificates" }}
 {{- range $edge.pod.volumeMounts }}{{ $files = append $files .mountPath }}{{ end }}
 {{- $defaults := dict
-  "allow_files" $files
   "listen" $listen
   "admin" (dict "address" (printf ":%d" (int $ports.admin)))
   "workers" (int $edge.workers)
   "cache" $cache
   "access_log" (dict "path" "-")
   "drain_timeout" (printf "%ds" (int $edge.drainSeconds)) }}
+{{- if .Values.strict }}{{ $_ := set $defaults "allow_files" $files }}{{ end }}
 {{- $config := mergeOverwrite $defaults (deepCopy $edge.config) | toYaml }}
 {{- $memory := dig "limits" "memory" (printf "%dMi" (add (div (mul $edge.cache.ramMiB 9) 8) 768)) $edge.resources }}
 {{- $resources := mergeOverwrite (dict "requests" (dict "memory" $memory) "limits" (dict "memory" $memory)) (deepCopy $edge.resources) }}

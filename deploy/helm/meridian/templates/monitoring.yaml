@@ -20,6 +20,8 @@ spec:
       scheme: https
       {{- with $monitoring.serviceMonitors.tokenSecret }}
       authorization: { type: Bearer, credentials: { name: {{ quote . }}, key: token } }
+      {{- else }}
+      {{- if dig "strict_access" $.Values.strict $.Values.control.config }}{{ fail "strict control nodes need monitoring.serviceMonitors.tokenSecret" }}{{ end }}
       {{- end }}
       tlsConfig:
         ca: { secret: { name: {{ include "meridian.controlTlsSecret" $ | quote }}, key: ca.crt } }
