@@ -172,10 +172,11 @@ class SiteChangeChecker {
   bool are_regional_names_allowed(const HostPattern& host) const {
     const std::string suffix = region_host_suffix(after_, host);
     if (suffix.empty()) return true;
-    const bool is_derived = suffix == "." + host.name || suffix == "-" + host.name;
+    // A name beside the host, such as eu-a.test for a.test, may belong to anybody.
+    const bool is_below_host = suffix == "." + host.name;
     const auto is_free = [&](const std::string& region) {
       const Owner owner = ownership_.owner_of_host(region + suffix);
-      return owner == Owner::kTenant || (owner == Owner::kNobody && is_derived);
+      return owner == Owner::kTenant || (owner == Owner::kNobody && is_below_host);
     };
     return is_free("a-future-region") &&
            std::ranges::all_of(fleet_.regions, is_free, &FleetRegionConfig::name);

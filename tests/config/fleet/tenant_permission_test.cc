@@ -161,6 +161,7 @@ TEST(TenantPermission, AllowsOrdinaryChangesAndRefusesTheRest) {
   const std::string other = "confine: {}, rules: [ { path: /a, origins: [ { url: 'https://new.example' } ]";
   const std::tuple<bool, std::string, std::string> cases[] = {
       {true, "", "region_redirect: { host: '{region}.{host}' }"},
+      {false, "", "region_redirect: { host: '{region}-{host}' }"},
       {false, "", "region_redirect: { host: '{region}.unrelated.test' }"},
       {true, "", "host_header: app.internal, upstream: { connections: 8, tls: { verify: false } }"},
       {false, "", "host_header: 'Bank.Internal:80'"},
