@@ -35,7 +35,7 @@ void copy_header_lines(std::string_view block, std::uint32_t initials, std::stri
     }
     at = end;
   }
-  to.append(block.data() + run, block.size() - run);
+  if (run < block.size()) to.append(block.data() + run, block.size() - run);
 }
 
 void append_edited_cookies(const HeaderEdits::Edit& edit, const TemplateInput& input,

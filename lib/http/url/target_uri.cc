@@ -189,7 +189,11 @@ UriError append_chosen(std::string_view path, std::string_view query, const UriP
 // Returns the offset of the first character that may need normalization. A dot counts only directly after a
 // slash, where it may start a "." or ".." segment.
 std::size_t plain_prefix(std::string_view path) {
+  static_assert(kPlain == 0);
   std::size_t i = 0;
+  while (i + 4 <= path.size() && (character_class(path[i]) | character_class(path[i + 1]) |
+                                  character_class(path[i + 2]) | character_class(path[i + 3])) == 0)
+    i += 4;
   for (; i < path.size(); ++i) {
     const Class found = character_class(path[i]);
     if (found != kPlain && (found != kDot || path[i - 1] == '/')) break;
