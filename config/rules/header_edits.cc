@@ -66,13 +66,15 @@ bool matches_header_pattern(std::string_view pattern, std::string_view name) {
 void HeaderEdits::Edit::append_line(const TemplateInput& input, std::string& to) const {
   if (value.empty() || !spend_work(8 * name.size(), "editing headers")) return;
   const std::size_t line = to.size();
-  const std::size_t begin = to.append(name).append(": ").size();
+  // Single characters are appended without a call.
+  (to.append(name) += ':') += ' ';
+  const std::size_t begin = to.size();
   value.append_to(input, to);
   if (is_over_budget_at(name)) return to.resize(line);
   while (to.size() > begin && http::is_blank(to.back())) to.pop_back();
   if (to.size() == begin) return to.resize(line);
   if (http::is_blank(to[begin])) to.erase(begin, to.find_first_not_of(" \t", begin) - begin);
-  to.append("\r\n");
+  (to += '\r') += '\n';
 }
 
 HeaderEdits::HeaderEdits(const HeaderValues::Value& headers, Direction direction,
