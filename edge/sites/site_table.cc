@@ -6,6 +6,7 @@
 #include "config/fleet/origin_addresses.h"
 #include "config/load/load_memory_guard.h"
 #include "config/schema/site_equality.h"
+#include "config/schema/site_overrides.h"
 #include "edge/sites/budget_share.h"
 #include "origin/upstream/shared_upstream_group.h"
 
