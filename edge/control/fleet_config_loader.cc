@@ -206,6 +206,10 @@ Result<void> FleetConfigLoader::try_activate_version(const std::shared_ptr<const
   const Result<config::EdgeConfig>& checked = prepared.merged ? *prepared.merged : prepared.local;
   if (!checked) return Failure(checked.error());
   if (is_trying_) {
+    if (current_ != nullptr && !config::LoadMemoryGuard(memory_check_)
+                                    .leaves_room_for_next_version(current_->fleet_config.text->size(),
+                                                                  overlay->fleet_config.text->size()))
+      return config::LoadMemoryGuard::failure();
     for (const std::string& warning : prepared.warnings) process_logger().warning(warning);
     if (auto found =
             config::check_access_files(*checked, *overlay->fleet_config.text, name_of_version(*overlay));

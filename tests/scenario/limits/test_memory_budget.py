@@ -22,7 +22,7 @@ from memory_cgroup import MemoryCgroup
 from memory_load import HOST, MIB, Load, LoadOrigin, body_of
 from secure_edge import SecureEdge, files, site
 from test_config import until_finished
-from test_fleet_config import Deployment, asks, ready
+from test_fleet_config import Deployment, asks, ready, runs
 
 IS_SOAK = bool(os.environ.get("MERIDIAN_SOAK"))
 LIMITS_MIB = [128, 256, 1024] if IS_SOAK else [128]
@@ -244,3 +244,33 @@ def test_version_that_does_not_fit_is_refused_also_at_a_restart(tmp_path, contro
         edge.process.wait_for_error("version 3 is too large to read")
         until(lambda: asks(edge, "small.test") == 403)
         assert group.oom_kills() == 0
+
+
+def test_site_that_grows_until_it_is_refused_does_not_block_small_changes(tmp_path, control, token_file):  # noqa: F811
+    if is_sanitized("meridian-edge"):
+        pytest.skip("a sanitizer multiplies the memory that the edge needs")
+
+    def is_accepted(rule_count, **small):
+        origins = [{"url": "http://127.0.0.1:9"}]
+        rules = [{"path": f"/old/{i}", "redirect": f"/new/{i}"} for i in range(rule_count)]
+        version = fleet.apply(json.dumps({"regions": [{"name": "eu"}], "sites": [
+            {"hosts": ["large.test"], "origins": origins, "rules": rules}, {"hosts": ["small.test"], "origins": origins, **small}]}))
+        until(lambda: runs(edge) == version or "refused" in ready(edge)[1]["fleet"])
+        if runs(edge) != version:
+            assert fleet.node.ask("POST", "/v1/config/rollback", {}, fleet.admin, {"If-Match": f'"{version}"'})[0] == 201
+            fleet.everywhere(version + 1)
+        until_finished(fleet.node, fleet.admin, runs(edge))
+        return runs(edge) == version
+
+    with MemoryCgroup(64 * MIB) as group, contextlib.ExitStack() as processes:
+        def start(program, *arguments):
+            process = Process([*group.launcher, binary(program), *arguments])
+            processes.callback(process.stop)
+            return process
+
+        fleet = Deployment(control(), start, tmp_path, token_file)
+        edge = fleet.begin("e", "eu")
+        largest = next(count for count in range(0, 10_000, 500) if not is_accepted(count + 500))
+        for status in (403, 404, 410):
+            assert is_accepted(largest, deny=status)
+            until(lambda: asks(edge, "small.test") == status)
