@@ -259,8 +259,9 @@ def test_site_that_grows_until_it_is_refused_does_not_block_small_changes(tmp_pa
         if runs(edge) != version:
             assert fleet.node.ask("POST", "/v1/config/rollback", {}, fleet.admin, {"If-Match": f'"{version}"'})[0] == 201
             fleet.everywhere(version + 1)
-        until_finished(fleet.node, fleet.admin, runs(edge))
-        return runs(edge) == version
+            return False
+        until_finished(fleet.node, fleet.admin, version)
+        return True
 
     with MemoryCgroup(64 * MIB) as group, contextlib.ExitStack() as processes:
         def start(program, *arguments):
