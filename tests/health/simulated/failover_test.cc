@@ -195,6 +195,35 @@ TEST(Failover, ARegionThatWasCutOffDoesNotCallAllClientsBack) {
   }
 }
 
+// The name servers still follow the leader, which gets no reports.
+TEST(Failover, NameServersFailOverWhenTheLeaderHasNoVotes) {
+  for (std::uint64_t seed = 1; seed <= meridian::test::rounds(3); ++seed) {
+    Fleet fleet(seed, {4});
+    fleet.pass(kBeginMs);
+    fleet.drop_edge_reports();
+    fleet.kill("r4");
+    fleet.pass(kKilledMs);
+    ASSERT_NE(fleet.map_with("r4"), "") << story(seed, fleet);
+    EXPECT_EQ(fleet.answers_with("r4"), "") << story(seed, fleet);
+  }
+}
+
+TEST(Failover, ANewLeaderContinuesTheGradualReturnOfClients) {
+  for (std::uint64_t seed = 1; seed <= meridian::test::rounds(2); ++seed) {
+    Fleet fleet(seed, {.regions = 4, .ttl_s = 30});
+    fleet.pass(kBeginMs);
+    fleet.kill("r4");
+    fleet.pass(kKilledMs + kMapMs);
+    fleet.heal();
+    fleet.pass(20'000);
+    fleet.stop_leader();
+    fleet.pass(sim::Etcd::kLeaseMs + 2 * kMapMs);
+    ASSERT_NE(fleet.leads_from(), "") << story(seed, fleet);
+    EXPECT_NE(fleet.away_from_home(), "") << story(seed, fleet);
+    EXPECT_TRUE(fleet.story().breaches().empty()) << story(seed, fleet);
+  }
+}
+
 TEST(Failover, ADrainMovesClientsStepByStepAndEnds) {
   for (std::uint64_t seed = 1; seed <= meridian::test::rounds(3); ++seed) {
     Fleet fleet(seed, {3});

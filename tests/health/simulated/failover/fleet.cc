@@ -123,6 +123,7 @@ std::uint64_t Fleet::send(const wire::EdgeStatusReport& report) {
   for (const auto& node : nodes_) {
     if (!node->runs() || !troubles_.reaches_control(report.region, node->region())) continue;
     ++nodes;
+    if (troubles_.drops_edge_reports) continue;
     world_.after(dice_.between(2, kMostWayMs) * 1000, [node = node.get(), report] { node->hear(report); });
   }
   return nodes;

@@ -42,6 +42,7 @@ class Fleet {
   void lose_quorum();                       // of etcd
   void stop_leader();                       // until start_nodes()
   void start_nodes();
+  void drop_edge_reports() { troubles_.drops_edge_reports = true; }
   void drain(const std::string& region, std::int64_t for_ms);
   void publish(const Edition& edition);
   void set_clock(std::size_t node, std::int64_t by_ms);

@@ -14,6 +14,7 @@ struct Troubles {
   std::set<std::string> ill;      // its edges answer with errors
   std::set<std::string> unheard;  // the control plane hears nothing from there, and sends nothing
   std::set<std::pair<std::string, std::string>> cut;  // ways between two, the smaller name first
+  bool drops_edge_reports = false;
   bool has_no_quorum = false;  // etcd decides nothing, although all nodes of the control plane run
 
   bool is_open(const std::string& a, const std::string& b) const {
