@@ -230,8 +230,11 @@ def test_renewal_and_rotation_refuse_nobody(joined, app, clock):
         until(lambda: authorities() == [1, 2])
     # They renew after two thirds of the life, and go on showing the old certificate for half of the rest.
     with asked_at(9):
-        until(lambda: all(len(fleet.at.edge(name)["serials"]) == 2 and not (fleet.folder / name / "joining.key").exists() for name in names))
-    clock.expect(all(fleet.certificate(name) == before[name] for name in names), "a new certificate was shown at once")
+        # The edges have joined one after another, so by the machine's clock each has its own schedule.
+        for name in names:
+            until(lambda: len(fleet.at.edge(name)["serials"]) == 2 and not (fleet.folder / name / "joining.key").exists())
+            clock.expect(fleet.certificate(name) == before[name], "a new certificate was shown at once")
+    assert not clock.is_held or all(fleet.certificate(name) == before[name] for name in names)
     with asked_at(11):
         until(lambda: all(fleet.certificate(name) != before[name] for name in names))
     # The old certificates have expired, and a quarter of a life later their authority is dropped.
