@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 
 #include "lib/http/text/chars.h"
 
@@ -278,7 +279,9 @@ std::optional<std::int64_t> parse_http_date(std::string_view text, std::int64_t 
   return in.done() ? to_unix_seconds(civil) : std::nullopt;
 }
 
-void format_http_date(std::int64_t unix_s, char* out) {
+namespace {
+
+[[gnu::noinline]] void format_second(std::int64_t unix_s, char* out) {
   // Counting from the first supported midnight allows unsigned division, which is cheaper.
   static_assert(kFirstSecond % kDayS == 0);
   const auto since_first_s =
@@ -295,6 +298,15 @@ void format_http_date(std::int64_t unix_s, char* out) {
   put_two_digits(out + 17, static_cast<int>(second_of_day / 3600));
   put_two_digits(out + 20, static_cast<int>(second_of_day / 60 % 60));
   put_two_digits(out + 23, static_cast<int>(second_of_day % 60));
+}
+
+}  // namespace
+
+void format_http_date(std::int64_t unix_s, char* out) {
+  thread_local std::int64_t last_s = 0;
+  thread_local auto last = std::to_array("Thu, 01 Jan 1970 00:00:00 GMT");
+  if (unix_s != last_s) format_second(last_s = unix_s, last.data());
+  std::memcpy(out, last.data(), last.size() - 1);
 }
 
 }  // namespace meridian::http
