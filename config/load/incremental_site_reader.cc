@@ -101,6 +101,7 @@ class IncrementalSiteReader {
     if (reader_.has_failed()) return false;
     const Diagnostics::Notes root_notes = reader_.take_notes();
     generation_ = make_site_generation(reader_.state());
+    generation_->text_hash = hash_bytes(text_);
     generation_->is_flow = layout_.is_flow;
     SiteSizeBudget budget(rest.document());
     if (!find_cached_sites(budget) || !parse_missing_sites(budget)) return false;
@@ -231,7 +232,8 @@ class IncrementalSiteReader {
 bool read_sites_incrementally(std::string_view text, ConfigReadState& state, const RootReader& read_root) {
   if (text.size() > kMaxFileBytes) return false;
   std::optional<SiteListLayout> layout = find_site_list(text);
-  if (!layout || layout->sites.size() < process_site_parse_cache().min_sites()) return false;
+  const SiteParseCache& cache = process_site_parse_cache();
+  if (!layout || layout->sites.size() < (cache.is_pinned(text) ? 1 : cache.min_sites())) return false;
   if (layout->is_flow && !fits_yaml_lookahead(text)) return false;
   return IncrementalSiteReader(text, *std::move(layout), state).read(read_root, state.problems);
 }

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <utility>
@@ -28,13 +27,6 @@ class LoadMemoryGuard {
   static bool is_active() { return current() != nullptr; }
   static Failure failure() { return fail(ErrorCode::kTooLarge, ErrorSource::kOperator, kMessage); }
   bool is_exhausted() const { return is_exhausted_; }
-  // Call this after reading a document. One that has grown must leave the memory for reading it again, or it
-  // would block all later changes. Small changes may use that memory.
-  bool leaves_room_for_next_version(std::uint64_t old_text_bytes, std::uint64_t text_bytes) {
-    constexpr std::uint64_t kPerByte = 128, kPerAddedByte = 4096;
-    return text_bytes <= old_text_bytes ||
-           admit(std::min(kPerByte * text_bytes, kPerAddedByte * (text_bytes - old_text_bytes)));
-  }
 
  private:
   static constexpr std::uint64_t kStepBytes = 2U << 20U;

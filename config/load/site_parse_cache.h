@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <vector>
 
@@ -29,6 +30,7 @@ class SiteParseCache {
     // Returns true if the same text means the same site in both generations.
     bool has_same_context(const Generation& other) const;
 
+    std::uint64_t text_hash = 0;
     bool is_fleet = false;
     bool is_flow = false;
     std::string folder;
@@ -38,7 +40,8 @@ class SiteParseCache {
     // Keyed by a hash of the file's text and folder.
     std::unordered_map<std::uint64_t, std::shared_ptr<const IncludedFile>> files;
   };
-  using Generations = std::array<std::shared_ptr<const Generation>, 2>;  // newest first; may be nullptr
+  using Generations = std::vector<std::shared_ptr<const Generation>>;  // members may be nullptr
+  struct Pin;
 
   // Configurations with fewer sites bypass the cache, because they are parsed in a few milliseconds.
   static constexpr std::size_t kDefaultMinSites = 32;
@@ -46,9 +49,14 @@ class SiteParseCache {
   std::size_t min_sites() const { return min_sites_.load(std::memory_order_relaxed); }
   // For tests, which compare the results with and without the cache.
   void set_min_sites(std::size_t sites) { min_sites_.store(sites, std::memory_order_relaxed); }
+  // Call this before loading `text`. Its sites then stay cached exactly as long as the result exists,
+  // whatever their number, and clear() keeps them.
+  std::shared_ptr<const Pin> pin(std::string_view text) EXCLUDES(mutex_);
+  bool is_pinned(std::string_view text) const EXCLUDES(mutex_);
   // Returns the generations that have the same context as `next`.
   Generations generations_like(const Generation& next) const EXCLUDES(mutex_);
-  // Replaces the older generation. `parsed` of the new one's sites were not in the cache.
+  // Replaces the older generation, unless the new one is pinned. `parsed` of the new one's sites were not in
+  // the cache.
   void add_generation(std::shared_ptr<const Generation> generation, std::size_t parsed) EXCLUDES(mutex_);
   void clear() EXCLUDES(mutex_);
   // Returns the sum of `parsed` over all generations.
@@ -57,9 +65,10 @@ class SiteParseCache {
  private:
   std::atomic<std::size_t> min_sites_{kDefaultMinSites};
   std::atomic<std::size_t> parsed_sites_{0};
-  // Guards `generations_`. Held to copy or replace the pointers.
+  // Guards the members below and the pins. Held to copy or replace the pointers.
   mutable Mutex mutex_;
-  Generations generations_ GUARDED_BY(mutex_);
+  std::array<std::shared_ptr<const Generation>, 2> generations_ GUARDED_BY(mutex_);  // newest first
+  std::unordered_map<std::uint64_t, std::weak_ptr<Pin>> pins_ GUARDED_BY(mutex_);    // by the text's hash
 };
 
 // Returns the cache of the loaders in this process. It changes their cost, but never their results.

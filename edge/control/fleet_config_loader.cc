@@ -19,6 +19,10 @@ std::string name_of_version(const DesiredFleetConfig& overlay) {
   return "version " + std::to_string(overlay.fleet_config.version);
 }
 
+std::shared_ptr<const config::SiteParseCache::Pin> pin_sites(const DesiredFleetConfig& overlay) {
+  return config::process_site_parse_cache().pin(*overlay.fleet_config.text);
+}
+
 std::string serialize_overlay(const DesiredFleetConfig& overlay) {
   std::string text;
   wire::JsonWriter writer(text);
@@ -107,8 +111,9 @@ PreparedConfig FleetConfigLoader::prepare(std::shared_ptr<const DesiredFleetConf
     if (guard.is_exhausted()) local = config::LoadMemoryGuard::failure();
     return PreparedConfig{std::move(overlay), ++reads_, std::move(local)};
   }();
-  if (prepared.local && prepared.overlay != nullptr)
-    prepared.merged = merge_with_local_config(*prepared.local, *prepared.overlay, &prepared.warnings);
+  if (!prepared.local || prepared.overlay == nullptr) return prepared;
+  prepared.parsed_sites = pin_sites(*prepared.overlay);
+  prepared.merged = merge_with_local_config(*prepared.local, *prepared.overlay, &prepared.warnings);
   return prepared;
 }
 
@@ -144,6 +149,7 @@ Result<config::EdgeConfig> FleetConfigLoader::load_effective_config() {
 bool FleetConfigLoader::add_rejected_access_rules(config::EdgeConfig& to) const {
   if (refused_ == nullptr) return false;
   config::LoadMemoryGuard guard(memory_check_);
+  const auto sites = pin_sites(*refused_);
   const bool has_added = config::add_access_requirements(*refused_->fleet_config.text, to);
   if (guard.is_exhausted())
     process_logger().error(name_of_version(*refused_) +
@@ -154,6 +160,7 @@ bool FleetConfigLoader::add_rejected_access_rules(config::EdgeConfig& to) const 
 bool FleetConfigLoader::reject_stored_version(const Error& reason) {
   if (current_ == nullptr) return false;
   const std::shared_ptr<const DesiredFleetConfig> stored = std::exchange(current_, nullptr);
+  current_sites_ = nullptr;
   if (refused_ == nullptr) refused_ = stored;
   process_logger().error("the stored " + name_of_version(*stored) + " is refused: " + reason.context);
   publish_status(wire::RejectedConfigVersion{stored->fleet_config.version, reason.context});
@@ -177,10 +184,12 @@ void FleetConfigLoader::restore_from_disk(const config::EdgeConfig& own) {
   // Ignore a stored version that is damaged or conflicts with the local file; the control plane will send a
   // new version.
   if (stored == nullptr) return;
+  auto sites = pin_sites(*stored);
   // After a lack of memory, the caller decides whether to start without the version.
   if (const auto merged = merge_with_local_config(own, *stored);
       merged || merged.error().context == config::LoadMemoryGuard::kMessage) {
     current_ = std::move(stored);
+    current_sites_ = std::move(sites);
     publish_status(std::nullopt);
   } else if (refused_ == nullptr) {
     refused_ = std::move(stored);
@@ -206,10 +215,6 @@ Result<void> FleetConfigLoader::try_activate_version(const std::shared_ptr<const
   const Result<config::EdgeConfig>& checked = prepared.merged ? *prepared.merged : prepared.local;
   if (!checked) return Failure(checked.error());
   if (is_trying_) {
-    if (current_ != nullptr && !config::LoadMemoryGuard(memory_check_)
-                                    .leaves_room_for_next_version(current_->fleet_config.text->size(),
-                                                                  overlay->fleet_config.text->size()))
-      return config::LoadMemoryGuard::failure();
     for (const std::string& warning : prepared.warnings) process_logger().warning(warning);
     if (auto found =
             config::check_access_files(*checked, *overlay->fleet_config.text, name_of_version(*overlay));
@@ -218,10 +223,12 @@ Result<void> FleetConfigLoader::try_activate_version(const std::shared_ptr<const
   }
   if (auto written = write_overlay_file(path_, overlay.get()); !written) return written;
   const std::shared_ptr<const DesiredFleetConfig> before = std::exchange(current_, overlay);
+  auto sites_before = std::exchange(current_sites_, prepared.parsed_sites);
   Result<void> swapped;
   with_prepared(std::move(prepared), [&] { swapped = swap(); });
   if (swapped) return {};
   current_ = before;
+  current_sites_ = std::move(sites_before);
   // Restore the file, because the new version did not take effect.
   if (auto written = write_overlay_file(path_, before.get()); !written) return written;
   return swapped;

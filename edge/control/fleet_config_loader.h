@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "config/load/load_memory_guard.h"
+#include "config/load/site_parse_cache.h"
 #include "config/schema/edge_config.h"
 #include "edge/control/fleet_config_tracker.h"
 #include "edge/tiers/ssd/disk.h"
@@ -30,6 +31,7 @@ struct PreparedConfig {
   // `local` merged with `overlay`, if there are both.
   std::optional<Result<config::EdgeConfig>> merged = {};
   std::vector<std::string> warnings = {};  // about `overlay`
+  std::shared_ptr<const config::SiteParseCache::Pin> parsed_sites = {};
 };
 
 // Builds the configuration of an edge that follows a control plane, by combining its local file with the
@@ -103,6 +105,9 @@ class FleetConfigLoader {
   bool is_trying_ = false;  // a new version is being validated
   bool is_awaiting_first_config_ = false;
   std::shared_ptr<const DesiredFleetConfig> current_;
+  // The next version shares the rules of these sites, so a large site does not make the changes of others
+  // costly.
+  std::shared_ptr<const config::SiteParseCache::Pin> current_sites_;
   // The version rejected since the last successful apply, if any.
   std::shared_ptr<const DesiredFleetConfig> refused_;
   // Guards the active version's status, which reports read. Held while it is copied.

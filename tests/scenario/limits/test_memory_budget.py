@@ -246,13 +246,14 @@ def test_version_that_does_not_fit_is_refused_also_at_a_restart(tmp_path, contro
         assert group.oom_kills() == 0
 
 
-def test_site_that_grows_until_it_is_refused_does_not_block_small_changes(tmp_path, control, token_file):  # noqa: F811
+@pytest.mark.parametrize("has_expressions", [False, True])
+def test_site_that_grows_until_it_is_refused_does_not_block_small_changes(tmp_path, control, token_file, has_expressions):  # noqa: F811
     if is_sanitized("meridian-edge"):
         pytest.skip("a sanitizer multiplies the memory that the edge needs")
 
     def is_accepted(rule_count, **small):
         origins = [{"url": "http://127.0.0.1:9"}]
-        rules = [{"path": f"/old/{i}", "redirect": f"/new/{i}"} for i in range(rule_count)]
+        rules = redirects(rule_count) if has_expressions else [{"path": f"/old/{i}", "redirect": f"/new/{i}"} for i in range(rule_count)]
         version = fleet.apply(json.dumps({"regions": [{"name": "eu"}], "sites": [
             {"hosts": ["large.test"], "origins": origins, "rules": rules}, {"hosts": ["small.test"], "origins": origins, **small}]}))
         until(lambda: runs(edge) == version or "refused" in ready(edge)[1]["fleet"])
@@ -272,6 +273,7 @@ def test_site_that_grows_until_it_is_refused_does_not_block_small_changes(tmp_pa
         fleet = Deployment(control(), start, tmp_path, token_file)
         edge = fleet.begin("e", "eu")
         largest = next(count for count in range(0, 10_000, 500) if not is_accepted(count + 500))
+        assert not is_accepted(9000) and not is_accepted(7000)
         for status in (403, 404, 410):
             assert is_accepted(largest, deny=status)
             until(lambda: asks(edge, "small.test") == status)
