@@ -10,7 +10,7 @@ namespace meridian::edge::limits {
 std::shared_ptr<SiteLoad> SiteLoadTable::find_or_add(std::uint32_t site_id) {
   std::shared_ptr<SiteLoad>& site = sites_[site_id];
   if (!site) site = std::make_shared<SiteLoad>();
-  for (Ranking& ranking : rankings_) ranking.ranks.reserve(std::bit_ceil(sites_.size()));
+  for (Ranking& ranking : rankings_) ranking.ranks.reserve(std::bit_ceil(sites_.size() + 1));
   return site;
 }
 
@@ -33,7 +33,10 @@ void SiteLoadTable::rank_sites(bool counts_open_requests, std::int64_t now_ms) {
   Ranking& ranking = rankings_[index];
   ranking.expires_ms = now_ms + kRankingLifeMs;
   ranking.ranks.clear();
-  std::uint64_t total = 0;
+  std::uint64_t total = counts_open_requests && count_idle_connections_
+                            ? count_idle_connections_() * SiteLoad::kOpenRequestCost
+                            : 0;
+  if (total > 0) ranking.ranks.push_back({total});
   for (const auto& [id, site] : sites_) {
     const std::uint64_t load =
         site->recent_cost(now_ms) + std::exchange(site->open_requests_, 0) * SiteLoad::kOpenRequestCost;

@@ -61,6 +61,11 @@ class SiteLoadTable {
   // `count` calls SiteLoad::count_open_request() for each long-running request. Counting them on demand
   // costs a request nothing.
   void set_open_request_counter(std::function<void()> count) { count_open_requests_ = std::move(count); }
+  // Idle connections count as the open requests of one more site. Otherwise the only site with requests would
+  // be shed for the memory of another site's connections.
+  void set_idle_connection_counter(std::function<std::size_t()> count) {
+    count_idle_connections_ = std::move(count);
+  }
 
   // Returns the fraction of the site's requests to shed, if the worker must shed `overall` of its load.
   // Sorts the active sites once in kRankingLifeMs, and never allocates.
@@ -83,6 +88,7 @@ class SiteLoadTable {
   std::unordered_map<std::uint32_t, std::shared_ptr<SiteLoad>> sites_;
   std::array<Ranking, 2> rankings_;  // without and with open requests
   std::function<void()> count_open_requests_;
+  std::function<std::size_t()> count_idle_connections_;
   std::int64_t costly_sites_ = 0;
   std::int64_t next_costly_count_ms_ = INT64_MIN;
 };

@@ -73,6 +73,12 @@ std::size_t ConnectionEvictor::evict_from_largest_site(stats::OverloadCause caus
   return count;
 }
 
+std::size_t ConnectionEvictor::count_idle_connections() const {
+  return static_cast<std::size_t>(std::ranges::count_if(connections_, [](const auto& each) {
+    return each.second.site_id() != RequestState::kNoSiteId && each.first->is_idle();
+  }));
+}
+
 // Closes the connections that have been idle longest, and returns their number. Closes several at once,
 // because more clients are likely to arrive.
 std::size_t ConnectionEvictor::close_idle_connections() {
@@ -99,25 +105,30 @@ std::size_t ConnectionEvictor::close_idle_connections() {
 }
 
 // Load shedding only rejects new requests, and running ones can still grow. So the last step closes the
-// connections with the largest buffers: very large ones, or any busy ones if the kernel's limit is near.
+// connections with the largest buffers: very large ones, or any if the kernel's limit is near.
 void ConnectionEvictor::evict_largest_buffers(const limits::MemoryPressure& pressure) {
   constexpr std::size_t kLargeBytes = std::size_t{1} << 20U;
-  std::vector<std::tuple<std::size_t, std::size_t, http::ServerConnection*>> large;
+  std::vector<std::tuple<std::size_t, std::size_t, std::int64_t, http::ServerConnection*>> large;
   for (const auto& [connection, owned] : connections_) {
     std::size_t bytes = connection->buffered_body_bytes();
     if (pressure.deficit_bytes == 0 && bytes < kLargeBytes) continue;
     if (const Stream* const stream = connection->tcp_stream()) bytes += stream->unacked_bytes();
-    if (bytes > 0 || !connection->is_idle()) large.emplace_back(0, bytes + kClientBytes, connection);
+    // Idle connections and TLS handshakes hold memory too, for which the requests of other sites must not
+    // pay.
+    if (bytes == 0 && connection->is_idle() && owned.site_id() == RequestState::kNoSiteId) continue;
+    const std::int64_t now_ms = context_.loop().now_ms();
+    large.emplace_back(0, bytes + kClientBytes, now_ms - connection->idle_since_ms().value_or(now_ms),
+                       connection);
   }
   // A connection's rank is the sum of its own bytes and those of its site's smaller connections, so the site
   // that holds the most gives way first.
   std::sort(large.begin(), large.end());
   std::map<std::uint32_t, std::size_t> site_bytes;
-  for (auto& [rank, bytes, connection] : large)
+  for (auto& [rank, bytes, idle_ms, connection] : large)
     rank = site_bytes[connections_.at(connection).site_id()] += bytes;
   std::sort(large.begin(), large.end(), std::greater<>());
   std::size_t freed_bytes = 0;
-  for (const auto& [rank, bytes, connection] : large) {
+  for (const auto& [rank, bytes, idle_ms, connection] : large) {
     if (freed_bytes > pressure.deficit_bytes / workers_) break;
     // The end of one request can end others that share its fetch.
     if (!connections_.contains(connection)) continue;

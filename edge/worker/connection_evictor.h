@@ -47,6 +47,8 @@ class ConnectionEvictor {
   bool shares_connections() const;
   std::size_t evict_from_largest_site(stats::OverloadCause cause);
   std::size_t close_idle_connections();
+  // Returns the number of connections without a running request that would give way when memory runs out.
+  std::size_t count_idle_connections() const;
   void evict_largest_buffers(const limits::MemoryPressure& pressure);
 
  private:

@@ -36,11 +36,13 @@ Worker::Worker(EventLoop& loop, const SharedWorkerState& shared, AccessLog& log,
       fleet_health_(shared.fleet_health),
       grace_timer_(loop, [this] { drain_connections(); }) {
   context_.connection_share().attach(connections, workers_, descriptor_limit_);
+  context_.sites().loads().set_idle_connection_counter([this] { return evictor_.count_idle_connections(); });
 }
 
 Worker::~Worker() { destroy_connections(); }
 
 void Worker::destroy_connections() {
+  context_.sites().loads().set_idle_connection_counter({});
   listeners_.clear();
   prefetches_.clear();
   tunnels_.clear();
@@ -314,10 +316,13 @@ bool Worker::admit_connection(bool may_evict) {
 // clients therefore wait in the kernel's queue until the earlier ones have sent their requests.
 bool Worker::should_delay_accepts() {
   constexpr std::size_t kAlwaysAccepted = 8, kShareDivisor = 8;
-  return new_connections_.count(loop_.now_us()) >
-             std::max(kAlwaysAccepted, connections_.size() / kShareDivisor) &&
-         (context_.connection_share().is_short(context_.current_site_view()->table->config()) ||
-          context_.memory_pressure().ratio >= limits::MemoryPressure::kStopStoringFrom);
+  const std::size_t pending = new_connections_.count(loop_.now_us());
+  if (pending <= std::max(kAlwaysAccepted, connections_.size() / kShareDivisor)) return false;
+  if (context_.connection_share().is_short(context_.current_site_view()->table->config())) return true;
+  // A connection takes most of its memory later, in the TLS handshake and for its first request.
+  const limits::MemoryPressure memory = context_.memory_pressure();
+  return memory.ratio > 0 && memory.bytes_until(limits::MemoryPressure::kStopStoringFrom) <
+                                 static_cast<double>(2 * kClientBytes * pending * workers_);
 }
 
 // If this frees no descriptor, the new client uses one from the reserve; see ReservedConnections.

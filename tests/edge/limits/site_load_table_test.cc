@@ -103,5 +103,14 @@ TEST(SiteLoadTable, SimulatedFloodsOfSeveralSitesKeepTheLagBoundedAndSpareAllOth
   }
 }
 
+TEST(SiteLoadTable, QuietSiteIsNotShedForTheMemoryOfIdleConnections) {
+  SiteLoadTable table;
+  const auto quiet = table.find_or_add(1);
+  quiet->add(100 * SiteLoad::kMissCost, 0);
+  table.set_idle_connection_counter([] { return std::size_t{500}; });
+  EXPECT_EQ(table.shed_fraction(*quiet, 1, ShedReason::kMemory, 0), 0);
+  EXPECT_EQ(table.shed_fraction(*quiet, 1, ShedReason::kLag, 0), 1);
+}
+
 }  // namespace
 }  // namespace meridian::edge::limits
