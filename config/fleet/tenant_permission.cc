@@ -210,7 +210,7 @@ class SiteChangeChecker {
 std::string forbidden_tenant_change(const FleetConfig& before, const FleetConfig& after,
                                     const std::function<bool(std::string_view)>& owns) {
   constexpr const char* kOtherParts =
-      "change other parts of the configuration. The rest of the document must equal the newest version";
+      "change other parts of the configuration. Send only its sites, as `meridian config show` prints them";
   if (!is_same_apart_from_sites(before, after)) return kOtherParts;
   if (before.sites.size() != after.sites.size()) return "add or remove a site";
   // Other sites come first. Otherwise the kind of refusal would confirm a guess at some of them.

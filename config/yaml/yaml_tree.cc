@@ -8,15 +8,21 @@
 namespace meridian::config {
 namespace {
 
-YamlTree tree_of_node(const YAML::Node& node) {
+YamlTree tree_of_node(const YAML::Node& node, std::size_t depth = 0) {
+  // Aliases can nest thousands of levels. No valid key is this deep, so the reader reports an outer value.
+  constexpr std::size_t kMaxDepth = 32;
+  if (depth > kMaxDepth) return {};
   if (node.IsScalar()) return YamlTree::scalar(node.Scalar());
   YamlTree tree;
   if (node.IsSequence()) {
     tree = YamlTree::list();
-    for (const YAML::Node& item : node) tree.items.push_back(tree_of_node(item));
+    for (const YAML::Node& item : node) tree.items.push_back(tree_of_node(item, depth + 1));
   } else if (node.IsMap()) {
     tree = YamlTree::map();
-    for (const auto& entry : node) tree.set(entry.first.Scalar(), tree_of_node(entry.second));
+    for (const auto& entry : node) {
+      tree.keys.push_back(entry.first.Scalar());
+      tree.items.push_back(tree_of_node(entry.second, depth + 1));
+    }
   }
   return tree;
 }

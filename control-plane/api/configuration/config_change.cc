@@ -186,9 +186,17 @@ Result<void> validate_rollout_stages(const wire::RolloutPlan& plan, const config
   return {};
 }
 
+std::unique_ptr<const config::TenantDocument> make_tenant_document(const ConfigVersion* version,
+                                                                   std::span<const std::string> sites) {
+  if (sites.empty() || version == nullptr || version->text == nullptr) return nullptr;
+  return std::make_unique<const config::TenantDocument>(*version->text, *share_stored_fleet_config(version),
+                                                        sites);
+}
+
 Expected<ValidatedConfig, ApiResponse> validate_config_request(std::string_view body,
                                                                const OutboundAddressRules* origins,
-                                                               const Membership::Edges& edges) {
+                                                               const Membership::Edges& edges,
+                                                               const config::TenantDocument* tenant) {
   const auto refuse = [](int status, std::string_view code, const Error& error) {
     return Unexpected<ApiResponse>(problem_response(status, code, error.context));
   };
@@ -196,7 +204,19 @@ Expected<ValidatedConfig, ApiResponse> validate_config_request(std::string_view 
   if (!request)
     return refuse(request.error().code == ErrorCode::kTooLarge ? 413 : 400, "invalid-request",
                   request.error());
+  Result<std::optional<std::string>> merged = std::optional<std::string>();
+  if (tenant != nullptr) merged = tenant->merge(request->document);
+  if (!merged) return refuse(422, "invalid-config", merged.error());
+  request->document = merged->value_or(std::move(request->document));
   Result<config::FleetConfig> document = config::parse_new_fleet_config(request->document, "document");
+  // The errors of a merged document may quote other sites.
+  if (merged->has_value() &&
+      (!document || request->document.size() > wire::kMaxFleetConfigBytes ||
+       (origins != nullptr && !config::check_origin_addresses(document->sites, *origins, "document"))))
+    return Unexpected<ApiResponse>(
+        problem_response(403, "site",
+                         "The change conflicts with the rest of the fleet: a name is taken, an origin's "
+                         "address is not allowed, or the configuration exceeds a limit."));
   if (!document) return refuse(422, "invalid-config", document.error());
   if (origins != nullptr) {
     const auto checked = config::check_origin_addresses(document->sites, *origins, "document");

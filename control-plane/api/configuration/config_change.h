@@ -1,11 +1,13 @@
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <set>
 #include <span>
 #include <string>
 #include <string_view>
 
+#include "config/fleet/tenant_document.h"
 #include "config/schema/fleet_config.h"
 #include "control-plane/api/server/problem.h"
 #include "control-plane/log/config_history.h"
@@ -49,6 +51,10 @@ struct RollbackRequest {
 // is unavailable or invalid.
 config::FleetConfig parse_stored_fleet_config(const ConfigVersion* version);
 
+// Returns nullptr if there are no `sites`, or if `version` is nullptr or has no text.
+std::unique_ptr<const config::TenantDocument> make_tenant_document(const ConfigVersion* version,
+                                                                   std::span<const std::string> sites);
+
 // Returns an error made of `sentence` followed by the list of valid names.
 Failure unknown_name_error(const std::string& sentence, const std::set<std::string>& known);
 
@@ -60,9 +66,11 @@ struct ValidatedConfig {
   bool has_added_health = false;
 };
 // Parses and validates a request, which can take a second for a large configuration. `origins` restricts
-// origin addresses; nullptr allows any. On failure, returns the error response for the client.
+// origin addresses; nullptr allows any. `tenant` is nullptr unless the caller is limited to sites. On
+// failure, returns the error response for the client.
 [[nodiscard]] Expected<ValidatedConfig, ApiResponse> validate_config_request(
-    std::string_view body, const OutboundAddressRules* origins, const Membership::Edges& edges);
+    std::string_view body, const OutboundAddressRules* origins, const Membership::Edges& edges,
+    const config::TenantDocument* tenant);
 
 // Returns, as JSON, the changes that a configuration would make and the edges of each rollout stage:
 // {"version", "unchanged", "changes": [...], "warnings": [...], "stages": [{"stage", "wait_ms", "edges":

@@ -8,6 +8,7 @@
 #include "control-plane/api/purge/purge_request.h"
 #include "control-plane/api/server/computation.h"
 #include "control-plane/cluster/config_versions.h"
+#include "lib/base/digest.h"
 #include "lib/http/fields/idempotency_key.h"
 #include "lib/wire/json_object_reader.h"
 #include "lib/wire/parameters.h"
@@ -81,6 +82,16 @@ void write_documents(const ConfigHistory& config, wire::JsonWriter& to) {
     to.key("before").number(before->number);
 }
 
+// The version's author and message are left out, because they may concern another site.
+ApiResponse tenant_config_answer(const ConfigVersion& version, std::span<const std::string> sites) {
+  std::string text;
+  wire::JsonWriter writer(text);
+  writer.begin_object().key("version").number(version.number).key("seq").number(version.seq);
+  const std::string document = make_tenant_document(&version, sites)->extract();
+  writer.key("digest").string(sha256_hex(document)).key("document").string(document).end_object();
+  return with_etag(json_answer(std::move(text)), version.number);
+}
+
 // Returns a copy that a job on another thread can own.
 std::shared_ptr<const SecretCipher> copy_cipher(const SecretCipher* cipher) {
   return cipher == nullptr ? nullptr : std::make_shared<const SecretCipher>(*cipher);
@@ -93,7 +104,8 @@ auto make_config_validator(const ConfigRoutes::Dependencies& parts, const ApiReq
           adds_health = parts.has_default_health, token = request.token, cipher = copy_cipher(parts.cipher),
           oldest = parts.oldest_node ? parts.oldest_node() : std::nullopt] {
     Expected<ValidatedConfig, ApiResponse> wanted =
-        validate_config_request(*body, origins.get(), state->membership().edges());
+        validate_config_request(*body, origins.get(), state->membership().edges(),
+                                make_tenant_document(state->config_history().newest(), token.sites).get());
     if (wanted && adds_health && (!oldest || oldest->node.log_format > wire::kFirstLogFormat))
       wanted->has_added_health = add_default_health(wanted->request.document, wanted->document);
     if (wanted && token.is_site_scoped()) {
@@ -143,6 +155,14 @@ void ConfigRoutes::get_current_config(const ApiRequest& request) {
   if (config.newest() == nullptr)
     return request.respond(
         with_etag(problem_response(404, "no-config", "The fleet has no configuration yet."), 0));
+  if (request.token.is_site_scoped()) {
+    return run_in_background(
+        plans_, parts_.plan_thread, request,
+        [state = parts_.log.state(), sites = request.token.sites] {
+          return tenant_config_answer(*state->config_history().newest(), sites);
+        },
+        [request](const ApiResponse& answer) { request.respond(answer); });
+  }
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object();

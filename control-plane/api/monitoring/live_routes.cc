@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "control-plane/api/configuration/config_change.h"
+#include "control-plane/api/server/tenant_share.h"
 #include "lib/base/aead.h"
 #include "lib/base/digest.h"
 #include "lib/wire/parameters.h"
@@ -139,12 +140,16 @@ void LiveQueryRoutes::add_viewer(const ApiRequest& request, bool is_top) {
     return request.respond(problem_response(
         403, "site", "The token is limited to some sites, so the query must name one of them (`--site`)."));
   if (request.call->request().method == http::Method::kHead) return request.respond({});
-  if (viewers_.size() >= kMaxViewers) {
+  options->tenant = tenant_of(request.token);
+  if (!has_place_for(options->tenant, viewers_, kMaxViewers,
+                     [](const auto& each) { return each.second.tenant(); })) {
     ++rejected_viewer_count_;
-    return request.respond(problem_response(
-        503, "overloaded",
-        "Only " + std::to_string(kMaxViewers) +
-            " clients may look at live requests on this node at the same time. Ask another node."));
+    return request.respond(
+        problem_response(503, "overloaded",
+                         "Only " + std::to_string(kMaxViewers) +
+                             " clients may look at live requests on this node at the same time" +
+                             (options->tenant.empty() ? "" : ", and a site must leave places for others") +
+                             ". Ask another node."));
   }
   const std::string id = options->query.id;
   viewers_.try_emplace(

@@ -33,6 +33,7 @@ class LiveRequestViewer {
   struct Options {
     live::LiveQuery query;
     LiveQueryScope scope;
+    std::string tenant;
     std::size_t max_shown = 0;  // maximum number of keys (such as URLs) to show in a top-N list
 
     // Deadline on the loop's clock; nullopt means until the client disconnects.
@@ -43,6 +44,7 @@ class LiveRequestViewer {
 
   const live::LiveQuery& live_query() const { return options_.query; }
   const LiveQueryScope& query_scope() const { return options_.scope; }
+  std::string_view tenant() const { return options_.tenant; }
   ApiCall& client_api_call() const { return *call_; }
   bool is_authorized(const ClusterState& state) const { return may_follow_(state); }
   bool is_expired(std::int64_t now_ms) const { return options_.until_ms && *options_.until_ms <= now_ms; }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "control-plane/api/routes.h"
+#include "control-plane/api/server/tenant_share.h"
 #include "lib/wire/parameters.h"
 
 namespace meridian::control {
@@ -106,14 +107,15 @@ void PurgeReceiptRoutes::handle(RouteId, const ApiRequest& request) {
     return request.respond(
         problem_response(403, "site", "This entry is not a recent purge of the token's sites."));
   const bool is_lines = follows && request.call->request().method != http::Method::kHead;
-  if (is_lines && followers_.size() >= kMaxFollowers)
+  Follower follower{request.call, *seq, tenant_of(request.token)};
+  if (is_lines && !has_place_for(follower.tenant, followers_, kMaxFollowers,
+                                 [](const auto& each) { return each.second.tenant; }))
     return request.respond(problem_response(
         503, "overloaded",
         "Too many clients follow receipts on this node. Ask another node, or leave out follow=true."));
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("seq").number(*seq).key("edges").begin_array();
-  Follower follower{request.call, *seq};
   ReceiptTotals sum;
   for (const auto& [name, edge] : log_.state()->membership().edges()) {
     if (!edge.has_joined()) continue;

@@ -42,6 +42,7 @@ class PurgeReceiptRoutes final : public RouteHandler, private EdgeReportObserver
   struct Follower {
     std::shared_ptr<ApiCall> call;
     std::uint64_t seq = 0;
+    std::string tenant;
     std::map<std::string, EdgeProgress, std::less<>> last_sent = {};
     bool has_ended = false;
   };

@@ -12,13 +12,18 @@ ApiCall::ApiCall(http::Exchange& exchange, std::shared_ptr<RequestBodyBudget> bo
   exchange.set_handler(this);
 }
 
-ApiCall::~ApiCall() { bodies_->used -= body_->size(); }
+ApiCall::~ApiCall() {
+  bodies_->used -= body_->size();
+  if (!tenant_.empty() && (bodies_->used_by_tenant[tenant_] -= body_->size()) == 0)
+    bodies_->used_by_tenant.erase(tenant_);
+}
 
-void ApiCall::read_body(std::size_t max_bytes, std::function<void()> ready) {
+void ApiCall::read_body(std::size_t max_bytes, std::string tenant, std::function<void()> ready) {
   if (exchange_ == nullptr) return;
   if (max_bytes == 0 || !exchange_->has_request_body()) return ready();
   max_body_bytes_ = max_bytes;
   if (exchange_->request_content_length().value_or(0) > max_bytes) return reject_oversized_body();
+  tenant_ = std::move(tenant);
   ready_ = std::move(ready);
   exchange_->read_body();
 }
@@ -27,9 +32,10 @@ void ApiCall::on_request_body(std::string_view bytes, bool last, const http::Fie
   if (status_ != 0) return;
   const std::size_t size = body_->size() + bytes.size();
   if (size > max_body_bytes_) return reject_oversized_body();
+  const std::size_t in_other_calls = tenant_.empty() ? 0 : bodies_->used_by_tenant[tenant_] - body_->size();
   const std::size_t max_bytes =
-      size > RequestBodyBudget::kLarge ? bodies_->max_bytes / 2 : bodies_->max_bytes;
-  if (bodies_->used + bytes.size() > max_bytes) {
+      size > RequestBodyBudget::kLarge || in_other_calls > 0 ? bodies_->max_bytes / 2 : bodies_->max_bytes;
+  if (bodies_->used + bytes.size() + in_other_calls > max_bytes) {
     ++bodies_->refused;
     return reject_request_body(
         problem_response(503, "overloaded",
@@ -37,6 +43,7 @@ void ApiCall::on_request_body(std::string_view bytes, bool last, const http::Fie
   }
   body_->append(bytes);
   bodies_->used += bytes.size();
+  if (!tenant_.empty()) bodies_->used_by_tenant[tenant_] += bytes.size();
   if (!last) return exchange_->read_body();
   const auto ready = std::exchange(ready_, nullptr);
   ready();

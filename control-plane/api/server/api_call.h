@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -27,6 +28,7 @@ struct RequestBodyBudget {
   static constexpr std::size_t kLarge = std::size_t{256} * 1024;
   std::size_t max_bytes = 256 * 1024 * 1024;
   std::size_t used = 0;
+  std::map<std::string, std::size_t> used_by_tenant = {};
   std::uint64_t refused = 0;  // number of calls rejected for lack of memory
 };
 
@@ -40,8 +42,9 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
   ~ApiCall();
 
   // Reads a body of at most `max_bytes` bytes, then calls `ready` once, possibly synchronously. With 0, no
-  // body is read. Responds with 413 to a larger body.
-  void read_body(std::size_t max_bytes, std::function<void()> ready);
+  // body is read. Responds with 413 to a larger body. A `tenant` (tenant_share.h) must leave as much of half
+  // the budget free as its other calls hold.
+  void read_body(std::size_t max_bytes, std::string tenant, std::function<void()> ready);
 
   // Returns true while the client is connected. request() is valid only then.
   bool is_client_connected() const { return exchange_ != nullptr; }
@@ -107,6 +110,7 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
   std::function<void()> drained_;
   std::function<void()> on_stream_closed_;
   std::string fields_;
+  std::string tenant_;
   std::optional<ConsoleSessions::Session> session_;
   const std::shared_ptr<std::string> body_ = std::make_shared<std::string>();
   std::size_t max_body_bytes_ = 0;

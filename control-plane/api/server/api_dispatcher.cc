@@ -4,6 +4,7 @@
 
 #include "control-plane/api/credentials/name_server_access.h"
 #include "control-plane/api/monitoring/node_routes.h"
+#include "control-plane/api/server/tenant_share.h"
 #include "lib/http/fields/bearer.h"
 
 namespace meridian::control {
@@ -62,9 +63,10 @@ void ApiDispatcher::handle(const std::shared_ptr<ApiCall>& call, bool refreshed)
                          "This node cannot check the token or certificate, because the store does not "
                          "answer. Try again soon."));
   if (result.refusal) return call->respond(*result.refusal);
-  call->read_body(match.route->max_body_bytes, [this, route = match.route, request = std::move(request)] {
-    dispatch_to_handler(*route, request);
-  });
+  std::string tenant = tenant_of(request.token);
+  call->read_body(
+      match.route->max_body_bytes, std::move(tenant),
+      [this, route = match.route, request = std::move(request)] { dispatch_to_handler(*route, request); });
 }
 
 bool ApiDispatcher::has_session_ended(const ApiCall& call) const {

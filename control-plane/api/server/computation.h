@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "control-plane/api/server/api_request.h"
+#include "control-plane/api/server/tenant_share.h"
 #include "control-plane/api/server/work_queue.h"
 
 namespace meridian::control {
@@ -16,7 +17,7 @@ void run_in_background(WorkQueue& queue, BlockingThread* thread, const ApiReques
   const auto go_on = [call = request.call, done = std::move(done)](auto result) {
     if (call->is_client_connected()) done(std::move(result));
   };
-  if (!queue.submit_to_thread(thread, is_wanted, std::move(work), go_on))
+  if (!queue.submit_to_thread(thread, is_wanted, std::move(work), go_on, tenant_of(request.token)))
     request.respond(problem_response(503, "overloaded",
                                      "Too many requests wait to be checked on this node. Try again soon."));
 }

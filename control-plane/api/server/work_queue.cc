@@ -1,10 +1,12 @@
 #include "control-plane/api/server/work_queue.h"
 
+#include "control-plane/api/server/tenant_share.h"
+
 namespace meridian::control {
 
 bool WorkQueue::push(Job job) {
   std::erase_if(waiting_, [](const Job& waiting) { return !waiting.is_wanted(); });
-  if (is_busy_ && waiting_.size() >= max_waiting_) {
+  if (is_busy_ && !has_place_for(job.tenant, waiting_, max_waiting_, &Job::tenant)) {
     ++rejected_count_;
     return false;
   }
@@ -18,6 +20,10 @@ void WorkQueue::start_next_job() {
     Job next = std::move(waiting_.front());
     waiting_.pop_front();
     if (!next.is_wanted()) continue;
+    // The tenant's further jobs move to the end, in their order.
+    if (!next.tenant.empty())
+      waiting_.sort(
+          [&next](const Job& a, const Job& b) { return a.tenant != next.tenant && b.tenant == next.tenant; });
     is_busy_ = true;
     next.begin();
   }

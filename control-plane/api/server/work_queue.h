@@ -1,9 +1,10 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
+#include <list>
 #include <memory>
+#include <string>
 #include <type_traits>
 #include <utility>
 
@@ -13,8 +14,8 @@
 namespace meridian::control {
 
 // Runs long jobs for API requests one at a time in FIFO order, so that the event loop and the store stay
-// responsive for reports and leases. Skips jobs whose caller has left. Used on one event loop. Destroying the
-// queue drops all jobs without calling their callbacks.
+// responsive for reports and leases. Tenants (tenant_share.h) take turns. Skips jobs whose caller has left.
+// Used on one event loop. Destroying the queue drops all jobs without calling their callbacks.
 class WorkQueue {
  public:
   // Called before a job starts. Returns true if a caller still waits for the result.
@@ -33,8 +34,10 @@ class WorkQueue {
   // 2. The job must call `finish(result)` exactly once, on the event loop.
   // 3. The queue starts the next job, and then calls `done(result)`.
   template <class Result>
-  [[nodiscard]] bool submit(IsWanted is_wanted, std::function<void(Done<Result>)> begin, Done<Result> done) {
-    return push({std::move(is_wanted), [this, begin = std::move(begin), done = std::move(done)]() mutable {
+  [[nodiscard]] bool submit(IsWanted is_wanted, std::function<void(Done<Result>)> begin, Done<Result> done,
+                            std::string tenant = {}) {
+    return push({std::move(tenant), std::move(is_wanted),
+                 [this, begin = std::move(begin), done = std::move(done)]() mutable {
                    begin([this, token = cancellation_.token(), done = std::move(done)](Result result) {
                      if (token.is_cancelled()) return;
                      finish_job();
@@ -46,7 +49,8 @@ class WorkQueue {
   // Like submit(), but runs `work` on `thread`, or on the event loop if that is nullptr. The thread outlives
   // the queue, so `work` must own the data that it reads.
   template <class Work, class Then>
-  [[nodiscard]] bool submit_to_thread(BlockingThread* thread, IsWanted is_wanted, Work work, Then done) {
+  [[nodiscard]] bool submit_to_thread(BlockingThread* thread, IsWanted is_wanted, Work work, Then done,
+                                      std::string tenant = {}) {
     using Result = std::invoke_result_t<Work&>;
     return submit<Result>(
         std::move(is_wanted),
@@ -54,7 +58,7 @@ class WorkQueue {
           if (thread == nullptr) return finish(work());
           thread->submit_job(std::move(work), std::move(finish));
         },
-        std::move(done));
+        std::move(done), std::move(tenant));
   }
 
   // Returns the number of jobs rejected because the queue was full.
@@ -62,6 +66,7 @@ class WorkQueue {
 
  private:
   struct Job {
+    std::string tenant;
     IsWanted is_wanted;
     std::function<void()> begin;
   };
@@ -70,7 +75,7 @@ class WorkQueue {
   void finish_job();
 
   const std::size_t max_waiting_;
-  std::deque<Job> waiting_;
+  std::list<Job> waiting_;
   bool is_busy_ = false;
   std::uint64_t rejected_count_ = 0;
   CancellationSource cancellation_;

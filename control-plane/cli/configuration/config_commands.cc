@@ -6,6 +6,7 @@
 #include <iostream>
 
 #include "config/warnings/warnings.h"
+#include "config/yaml/yaml_tree.h"
 #include "control-plane/cli/configuration/fleet_file.h"
 #include "control-plane/cli/credentials/secret_commands.h"
 #include "control-plane/cli/output/output.h"
@@ -20,12 +21,28 @@ namespace {
 constexpr std::int64_t kRolloutPollMs = 300;
 constexpr std::string_view kDriftMessage = "the document differs from the newest version";
 
+bool has_site_token(ApiSession& session) {
+  const Result<wire::Json> caller = session.request_json("GET", "/v1/session");
+  const wire::Json* const sites = caller ? caller->find("sites") : nullptr;
+  return sites != nullptr && !sites->items().empty();
+}
+
+// Returns true if a document has nothing but sites. With a site's token, the control plane adds the rest.
+bool has_only_sites(const std::string& text) {
+  const Result<config::YamlTree> document = config::parse_yaml_tree(text, "");
+  return document && document->keys.size() == 1 && document->find("sites") != nullptr;
+}
+
 // Reads the configuration file, validates it and returns its text. Validation is done locally, so that error
 // messages can include the file name. If `health_warning` is given, it receives the warning about a missing
 // `health` block, which the control plane may add.
 Result<std::string> checked_document(const CliOptions& options, ApiSession* session = nullptr,
                                      std::string* health_warning = nullptr) {
-  Result<config::FleetDocument> document = read_fleet_document(options.file);
+  Result<std::string> text = read_config_text(options.file);
+  if (!text) return text;
+  Result<config::FleetDocument> document =
+      config::assemble_fleet_document(*text, file_display_name(options.file));
+  if (!document && session != nullptr && has_only_sites(*text) && has_site_token(*session)) return text;
   if (!document) return Failure(document.error());
   for (const std::string& warning : document->warnings) {
     if (health_warning != nullptr && warning.find("without `health` a dead region") != std::string::npos)
@@ -201,7 +218,8 @@ Result<void> finish_unchanged(ApiSession& session, const CliOptions& options, st
   if (!options.json) print("nothing changes: version " + number + " has this document\n");
   if (options.wait) return wait_for_rollout(session, options, version);
   if (!options.json) return {};
-  const auto stored = session.request_json("GET", "/v1/config/versions/" + number);
+  auto stored = session.request_json("GET", "/v1/config/versions/" + number);
+  if (!stored && has_site_token(session)) stored = session.request_json("GET", "/v1/config");
   if (!stored) return Failure(stored.error());
   print(R"({"version":)" + number + R"(,"seq":)" + json_member_text(*stored, "seq") +
         R"(,"repeated":true,"unchanged":true})" + "\n");

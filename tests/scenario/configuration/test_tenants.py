@@ -2,9 +2,10 @@
 
 import json
 import socket
+import subprocess
 
 import pytest
-from conftest import PATIENCE_S, until
+from conftest import PATIENCE_S, binary, until
 from edge_fixtures import app, scripted  # noqa: F401 - fixtures
 from name_server import NameServer
 from scripted_origin import Say
@@ -93,6 +94,28 @@ def test_tenant_cannot_echo_a_secret(agency, app):  # noqa: F811
         assert "Echo: <" in answer and "private-text" not in answer
     assert "private-text" in str(app.asked_for("/echo")[0].fields)
     assert agency.apply({**site, "host_header": "echo.test"})["version"] == version + 1
+
+
+def test_tenant_reads_and_applies_only_its_own_site(agency):
+    def apply(text, *options):
+        (agency.folder / "own.yaml").write_text(text)
+        return subprocess.run([binary("meridian"), "config", "apply", "own.yaml", "--yes", *options], cwd=agency.folder, env=agency.environment,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=PATIENCE_S).stdout
+
+    agency.begin()
+    agency.apply({"shield": "eu", "respond": {"body": "first"}})
+    agency.become_tenant()
+    own = agency.meridian("config", "show")
+    assert "bank" not in own and "front" not in own
+    apply(own.replace("first", "second"), "--wait")
+    assert agency.get("/").endswith("second") and agency.serves(0)
+    assert json.loads(apply(own.replace("first", "second"), "--output", "json"))["unchanged"]
+    for text, reason in [(own.replace("shield", "sheild"), "sites[0].sheild"), (own.replace("blog.test", "a.test"), "a name is taken"),
+                         (own + "    redirect_map: /etc/passwd\n", "may not"), (own + "    shield: eu\n", "sites[0].shield"),
+                         ("sites: [{name: bank, hosts: [a.test], respond: 204}]", "may not")]:
+        said = apply(text)
+        assert reason in said and "bank" not in said, said
+    assert agency.get("/").endswith("second") and agency.serves(0)
 
 
 def test_edge_refuses_files_outside_its_folders(agency, tmp_path):

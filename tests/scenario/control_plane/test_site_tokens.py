@@ -2,6 +2,7 @@
 
 import http.client
 import json
+import select
 
 import pytest
 from conftest import PATIENCE_S, until
@@ -63,6 +64,30 @@ def test_no_route_shows_another_site(control, start, tmp_path, app):
         assert "blog" in ask("GET", path)[1], path
     assert ask("GET", f"/v1/purges/{own}")[0] == 200
     assert [entry["seq"] for entry in json.loads(ask("GET", "/v1/log")[1])["entries"]] == [own]
+
+
+def test_tenants_leave_places_for_other_live_viewers(control):
+    node = control()
+    admin, streams = node.admin(), []
+    for site, places in [("blog", 4), ("bank", 2), ("shop", 1)]:
+        token = node.ask("POST", "/v1/tokens", {"name": site, "role": "operator", "sites": [site]}, admin)[1]["token"]
+        streams += [node.lines(f"/v1/requests?site={site}", token) for _ in range(places)]
+        assert node.ask("GET", f"/v1/requests?site={site}", token=token)[0] == 503
+    for stream in [*streams, node.lines("/v1/requests", admin)]:
+        stream.close()
+
+
+def test_stalled_uploads_of_a_tenant_leave_memory_for_other_bodies(control):
+    node = control(config="bodies: 1MiB\nbody: 256KiB\nbody_timeout: 5m\n")
+    admin = node.admin()
+    blog, bank = (node.ask("POST", "/v1/tokens", {"name": name, "role": "purger", "sites": [name]}, admin)[1]["token"] for name in ("blog", "bank"))
+    stalled = [node.connection() for _ in range(40)]
+    for connection in stalled:
+        connection.request("POST", "/v1/purges", 30_000 * " ", {"Authorization": f"Bearer {blog}", "Content-Length": "30001"})
+    until(lambda: len(select.select([connection.sock for connection in stalled], [], [], 0)[0]) >= 6)
+    Purger(node, bank).purge(targets=[{"tag": str(i).ljust(1000, "x"), "site": "bank"} for i in range(200)])
+    for connection in stalled:
+        connection.close()
 
 
 def test_a_followed_log_has_only_the_purges_of_the_site(control):

@@ -42,5 +42,20 @@ TEST_F(WorkQueueTest, WhatWaitsIsThereOnce) {
   EXPECT_EQ(copies, 0);
 }
 
+TEST_F(WorkQueueTest, TenantsLeavePlacesAndTakeTurns) {
+  BlockingThread thread("test", *loop_);
+  WorkQueue work(8);
+  std::string accepted, finished;
+  for (const char caller : std::string_view("-aaaaaabbbccd--")) {
+    if (work.submit_to_thread(
+            &thread, [] { return true; }, [caller] { return caller; }, [&](char done) { finished += done; },
+            std::string(caller == '-' ? 0 : 1, caller)))
+      accepted += caller;
+  }
+  EXPECT_EQ(accepted, "-aaaabbc-");
+  turn_until([&] { return finished.size() == accepted.size(); });
+  EXPECT_EQ(finished, "-abc-abaa");
+}
+
 }  // namespace
 }  // namespace meridian::control
