@@ -78,6 +78,20 @@ def test_range_starts_over_if_a_shared_fetch_breaks_before_it(edge, app, shared)
     assert (got.status, got.whole, got.body, got["ETag"]) == (206, True, b"987", '"two"')
 
 
+def test_range_gets_its_head_if_a_shared_fetch_stalls_before_it(edge, app):
+    stall = Gate(Say(200, {**HOUR, "ETag": '"one"'}, BODY).head + BODY[:100], BODY[100:])
+    app.say("/a", stall)
+    served = edge(app, site="cache: { collapse_wait: 100ms }")
+    with served.client() as first, served.client() as second:
+        first.request("/a")
+        first.read_response(head_only=True)
+        second.request("/a", fields={"Range": "bytes=1500-1502"})
+        second.reader.peek(1)
+        stall.open()
+        got = second.read_response()
+    assert (got.status, got.body, len(app.asked_for("/a"))) == (206, BODY[1500:1503], 1)
+
+
 def test_several_ranges_are_served_from_the_cache_after_the_first_request(stage):
     path = stage.say(Say(206, {**HOUR, "Content-Type": "multipart/byteranges; boundary=b"}, "--b--"), RangeOrigin(BODY))
     ranges = {"Range": "bytes=0-1,5-6"}

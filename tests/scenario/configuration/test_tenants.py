@@ -110,7 +110,7 @@ def test_tenant_reads_and_applies_only_its_own_site(agency):
     apply(own.replace("first", "second"), "--wait")
     assert agency.get("/").endswith("second") and agency.serves(0)
     assert json.loads(apply(own.replace("first", "second"), "--output", "json"))["unchanged"]
-    for text, reason in [(own.replace("shield", "sheild"), "sites[0].sheild"), (own.replace("blog.test", "a.test"), "a name is taken"),
+    for text, reason in [(own.replace("shield", "sheild"), "sites[0]: unknown key"), (own.replace("blog.test", "a.test"), "a name is taken"),
                          (own + "    redirect_map: /etc/passwd\n", "may not"), (own + "    shield: eu\n", "sites[0].shield"),
                          ("sites: [{name: bank, hosts: [a.test], respond: 204}]", "may not")]:
         said = apply(text)
