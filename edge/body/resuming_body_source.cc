@@ -125,6 +125,8 @@ bool ResumingBodySource::replace_failed_source(std::uint64_t offset) {
   if (!error_.empty()) return false;
   if (const SsdBodySource* const ssd = std::get_if<SsdBodySource>(&source_))
     return replace_lost_chunk(ssd->object(), offset + (resumption_ ? resumption_->shift : 0));
+  if (const SlicedBodySource* const sliced = std::get_if<SlicedBodySource>(&source_))
+    return sliced->needs_whole_body() && resume_without_slices(sliced->object());
   const FillBodySource* const fill = std::get_if<FillBodySource>(&source_);
   if (fill == nullptr) return false;
   if (fill->failure() == FillBodySource::Failure::kDropped) return try_resume_after_falling_behind();
@@ -168,6 +170,17 @@ bool ResumingBodySource::switch_to_partial_object() {
   resumption_ = std::make_unique<ResumeState>(context_, *std::move(identity));
   close();
   open_cached_object(std::move(object), Kind::kPartial);
+  return true;
+}
+
+// Slices may come from another edge that cuts them from its copy, although the origin ignores ranges.
+bool ResumingBodySource::resume_without_slices(const Object& object) {
+  if (!resumption_) {
+    std::optional<BodyIdentity> identity = BodyIdentity::from_response(object, context_.loop.edge_name());
+    if (!identity || !identity->allows_ranges()) return false;
+    resumption_ = std::make_unique<ResumeState>(context_, *std::move(identity));
+  }
+  close();
   return true;
 }
 

@@ -73,6 +73,7 @@ class ResumingBodySource final : public BodySource {
   bool replace_failed_source(std::uint64_t offset);
   bool try_resume_after_falling_behind();
   bool switch_to_partial_object();
+  bool resume_without_slices(const Object& object);
   bool replace_lost_chunk(Ref<const Object> object, std::uint64_t offset);
   void switch_to_completed_object();
   StallReleaseAction release_object(const Object& object, const ClientStall& stall);

@@ -94,8 +94,8 @@ void SlicedBodySource::prefetch_next_slice(const ByteSpan& slice, const BodyRead
 }
 
 BodyReadResult SlicedBodySource::fail() {
-  context_.counters().add(stats::kSliceCuts);
   error_ = fill_.fill().error().context;
+  if (!needs_whole_body()) context_.counters().add(stats::kSliceCuts);
   return BodyReadResult::failed();
 }
 

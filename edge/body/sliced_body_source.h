@@ -61,6 +61,9 @@ class SlicedBodySource final : public BodySource {
   ClientQueueLimits client_queue_limits() const override;
   StallReleaseAction release_for_stalled_client(const ClientStall& stall) override;
   std::string error() const override { return error_; }
+  const Object& object() const { return *object_; }
+  // Returns true if the read has failed although a fetch of the whole body may still yield the same bytes.
+  bool needs_whole_body() const { return error_ == kNotSlicedError; }
 
  private:
   // read_from_slice_fetch() reads from the running fetch of a slice. read_from_cached_slice() reads a slice

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "edge/encodings/origin_coding.h"
+#include "edge/encodings/variant_headers.h"
 #include "edge/sites/tag_fields.h"
 #include "edge/store/slice_plan.h"
 #include "edge/store/stored_object.h"
@@ -217,6 +218,16 @@ void ResponseCachingRules::merge_headers(const Object& stale, const http::FieldL
   // A server's compression filter edits these headers in a 200, and leaves them alone in a 304.
   if (stored.has(http::FieldId::kEtag)) fields.remove(http::FieldId::kEtag);
   if (has_content_encoding(stored)) fields.remove(http::FieldId::kAcceptRanges);
+  const auto other_vary_names = [this](const http::FieldList& of) {
+    std::string names = canonical_vary(of);
+    remove_accept_encoding(names);
+    return names;
+  };
+  // Another edge adds Accept-Encoding to the Vary of any 304, which must not make the body look compressible.
+  if (scope_.peer != nullptr && update.status == 304 && scope_.site().is_compression_enabled &&
+      !has_list_member(fields, http::FieldId::kVary, "*") &&
+      other_vary_names(fields) == other_vary_names(stored))
+    fields.remove(http::FieldId::kVary);
   if (fields.has(http::FieldId::kVary) && varies_by_accept_encoding(stored) &&
       !varies_by_accept_encoding(fields))
     fields.add(http::FieldId::kVary, "Accept-Encoding");

@@ -234,8 +234,7 @@ void SliceFetch::reject_response(SliceResponseKind answer) {
   counters.add(stats::kSliceFetches, changed ? stats::SliceEnd::kChanged : stats::SliceEnd::kNotSliced);
   scope_.context.store().remove_sliced_object(*scope_.plan.stale);
   fail({ErrorCode::kInvalid, ErrorSource::kOrigin, true,
-        changed ? "the content changed at the origin while its ranges were being fetched"
-                : "the origin does not answer range requests for this content"},
+        changed ? "the content changed at the origin while its ranges were being fetched" : kNotSlicedError},
        stats::Refetch::kChanged);
 }
 

@@ -88,6 +88,9 @@ TEST(Traffic, KeepsTheRulesInRareSchedules) {
   for (const std::uint64_t seed : {4009871U, 4010579U, 4012547U, 4014668U}) simulation.run(seed, false);
   // A range of all plain bytes arrives just after the compressed body.
   simulation.run(56478404389U, false);
+  // In the first two a shield cuts ranges that the app ignores. In the last a peer's 304 extends Vary.
+  for (const std::uint64_t seed : {1795599002417U, 1795599004765U, 1795599007589U})
+    simulation.run(seed, false);
   for (const auto& [kind, found] : simulation.report().violations)
     ADD_FAILURE() << kind << ", seed " << found.last_seed;
 }
