@@ -132,7 +132,8 @@ void ConnectionEvictor::evict_largest_buffers(const limits::MemoryPressure& pres
     if (freed_bytes > pressure.deficit_bytes / workers_) break;
     // The end of one request can end others that share its fetch.
     if (!connections_.contains(connection)) continue;
-    freed_bytes += bytes;
+    // Queued bodies may be shared with the cache, so closing their connection may free much less.
+    freed_bytes += std::min(bytes, kLargeBytes / 4);
     evict_connection(*connection);
     context_.counters().add(stats::kShed, stats::Shed::kConnection, stats::OverloadCause::kMemory);
   }

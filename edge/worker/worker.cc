@@ -335,6 +335,7 @@ void Worker::release_memory(const limits::MemoryPressure& pressure) {
   requests_.destroy_idle_requests();
   if (pressure.ratio < limits::LoadShedPolicy::kFullMemory) return;
   evictor_.evict_largest_buffers(pressure);
+  requests_.destroy_idle_requests();
   finish_drain_if_idle();
 }
 

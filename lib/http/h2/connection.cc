@@ -10,6 +10,8 @@ namespace {
 // and the number of rounds of running handlers and writing their frames.
 constexpr int kMaxReadsPerIteration = 8;
 constexpr int kMaxRoundsPerIteration = 16;
+// In an iteration that has already taken this long, a connection gets only two rounds.
+constexpr std::int64_t kLongIterationMs = 20;
 // Reading pauses while nghttp2 has more than this many outbound frames queued. This lets the PING and
 // SETTINGS replies be written before nghttp2's own queue limit is reached.
 constexpr std::size_t kQueuedFrames = 16;
@@ -160,6 +162,8 @@ void H2ServerConnection::run_state_machine() {
     if (frames_.connection_error() || socket_.is_broken()) static_cast<void>(send_frames());
     if (!exchanges_.run_scheduled(scope, on_end)) return;
     has_more = send_frames() || exchanges_.scheduled_count() > 0;
+    if (has_more && round == 1 && context_.loop.clock().mono_ms() > context_.loop.now_ms() + kLongIterationMs)
+      break;
   }
   if (has_more)
     soon_.schedule();

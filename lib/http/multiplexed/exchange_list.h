@@ -61,10 +61,11 @@ class ExchangeList {
   bool has_unsent_data() const {
     return std::any_of(begin(), end(), [](const auto& each) { return each->response().has_unsent_data(); });
   }
-  // Counts the queued response bytes. It also counts up to `upload_bytes` of each incomplete request body,
-  // because the handler may be buffering them.
+  // Counts each stream's state and its queued response bytes. It also counts up to `upload_bytes` of each
+  // incomplete request body, because the handler may be buffering them.
   std::size_t buffered_bytes(std::size_t upload_bytes) const {
-    std::size_t bytes = 0;
+    constexpr std::size_t kStateBytes = 12288;
+    std::size_t bytes = kStateBytes * all_.size();
     for (const auto& each : all_)
       bytes += each->queued_bytes() +
                std::min<std::uint64_t>(each->request_body().incomplete_body_bytes(), upload_bytes);

@@ -7,13 +7,15 @@ import json
 import os
 import random
 import resource
+import shutil
 import signal
+import subprocess
 import sys
 
 import pytest
 
 from certificates import Authority
-from conftest import Process, binary, is_sanitized, until
+from conftest import PATIENCE_S, Process, binary, is_sanitized, until
 from control import control  # noqa: F401  (fixture)
 from edge_client import Client
 from edge_link import token_file  # noqa: F401  (fixture)
@@ -110,6 +112,16 @@ def test_edge_survives_mixed_traffic_and_recovers(tmp_path, limit_mib, seed):
         until(lambda: served.origin.release_uploads() or served.capacity() == capacity and served.metric("meridian_edge_origin_running") < 50)
         until(lambda: served.metric("meridian_edge_overloaded_workers") == 0)
         served.download(served.new_target(20_000_000))
+
+
+@pytest.mark.skipif(not shutil.which("h2load"), reason="h2load is not installed")
+@pytest.mark.parametrize("limit_mib", LIMITS_MIB)
+def test_edge_survives_stalled_streams_that_share_one_body(tmp_path, limit_mib):
+    with confined(tmp_path, limit_mib) as served:
+        served.download(target := served.new_target(2 * MIB))
+        subprocess.run(["h2load", f"-c{6 * limit_mib}", "-m100", "-w4", "-D3", "http://%s:%d%s" % (*served.plain, target)],
+                       stdout=subprocess.DEVNULL, timeout=PATIENCE_S)
+        until(served.stores)
 
 
 NEIGHBOUR = """
