@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "config/fleet/origin_addresses.h"
 #include "config/warnings/warnings.h"
 #include "config/yaml/yaml_tree.h"
 #include "lib/wire/json.h"
@@ -43,6 +44,18 @@ std::string format_site_for(const SiteListLayout& layout, const YamlTree& site) 
   for (std::string line, prefix = "- "; std::getline(lines, line); prefix = "  ")
     text.append(layout.indent, ' ').append(prefix).append(line).append("\n");
   return text;
+}
+
+// Returns the blank lines and comments at the end of a site's text, which usually concern the next site.
+std::string_view trailing_comments(std::string_view site) {
+  std::size_t begin = site.size();
+  while (begin > 1 && site[begin - 1] == '\n') {
+    const std::size_t line = site.rfind('\n', begin - 2) + 1;
+    const char first = site[site.find_first_not_of(" \r", line)];
+    if (first != '#' && first != '\n') break;
+    begin = line;
+  }
+  return site.substr(begin);
 }
 
 std::string document_with_sites(const SiteListLayout& layout, const std::vector<std::string_view>& sites) {
@@ -96,7 +109,8 @@ std::string TenantDocument::extract() const {
   return to_yaml(document);
 }
 
-Result<std::optional<std::string>> TenantDocument::merge(std::string_view text) const {
+Result<std::optional<std::string>> TenantDocument::merge(std::string_view text,
+                                                         const OutboundAddressRules* origins) const {
   const std::optional<std::string> whole;
   if (const auto list = find_site_list(text); list && list->sites.size() > own_sites_.size()) return whole;
   const Result<YamlTree> document = parse_yaml_tree(text, "document");
@@ -111,10 +125,16 @@ Result<std::optional<std::string>> TenantDocument::merge(std::string_view text) 
     const auto found = own_sites_.find(name_of_site_tree(sites->items[i]));
     if (found == own_sites_.end()) return whole;
     texts[i] = format_site_for(layout_, sites->items[i]);
+    if (!layout_.is_flow) texts[i] += trailing_comments(layout_.sites[found->second]);
     all[found->second] = own.emplace_back(texts[i]);
   }
   // Without the other sites, neither an error nor a site's test can reveal them.
-  if (const auto alone = parse_new_fleet_config(document_with_sites(layout_, own), "document"); !alone) {
+  Result<FleetConfig> alone = parse_new_fleet_config(document_with_sites(layout_, own), "document");
+  if (alone && origins != nullptr) {
+    if (const auto checked = check_origin_addresses(alone->sites, *origins, "document"); !checked)
+      alone = Failure(checked.error());
+  }
+  if (!alone) {
     if (std::string errors = errors_about_sites(alone.error().context); !errors.empty())
       return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(errors));
   }

@@ -9,6 +9,7 @@
 
 #include "config/load/site_list_layout.h"
 #include "config/schema/fleet_config.h"
+#include "lib/net/address_rules.h"
 
 namespace meridian::config {
 
@@ -26,7 +27,8 @@ class TenantDocument {
   // Returns the fleet's document with the sites of `text` in place of those with the same names, or nullopt
   // if `text` is not a tenant's document. The rest keeps its text, unless sites define YAML anchors. The
   // result may still be invalid because of a conflict with another site.
-  [[nodiscard]] Result<std::optional<std::string>> merge(std::string_view text) const;
+  [[nodiscard]] Result<std::optional<std::string>> merge(std::string_view text,
+                                                         const OutboundAddressRules* origins = nullptr) const;
 
  private:
   std::string fleet_text_;

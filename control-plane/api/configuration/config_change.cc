@@ -205,7 +205,7 @@ Expected<ValidatedConfig, ApiResponse> validate_config_request(std::string_view 
     return refuse(request.error().code == ErrorCode::kTooLarge ? 413 : 400, "invalid-request",
                   request.error());
   Result<std::optional<std::string>> merged = std::optional<std::string>();
-  if (tenant != nullptr) merged = tenant->merge(request->document);
+  if (tenant != nullptr) merged = tenant->merge(request->document, origins);
   if (!merged) return refuse(422, "invalid-config", merged.error());
   request->document = merged->value_or(std::move(request->document));
   Result<config::FleetConfig> document = config::parse_new_fleet_config(request->document, "document");

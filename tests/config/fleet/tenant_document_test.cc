@@ -57,5 +57,13 @@ TEST(TenantDocument, MergeEqualsAnEditOfTheWholeDocument) {
   }
 }
 
+TEST(TenantDocument, MergeKeepsTheTextOfOtherSites) {
+  const std::string rest = "\n  # remark\n  - {name: b, hosts: [b.test], respond: 204}  # another\n";
+  const std::string text = "sites:\n  - {name: a, hosts: [a.test], respond: 204}\n" + rest;
+  const TenantDocument tenant(text, *parse_fleet_config(text, "stored"), std::vector<std::string>{"a"});
+  EXPECT_EQ(*tenant.merge("sites: [{name: a, hosts: [a.test], respond: 200}]"),
+            "sites:\n  - name: a\n    hosts: [a.test]\n    respond: 200\n" + rest);
+}
+
 }  // namespace
 }  // namespace meridian::config
