@@ -127,9 +127,13 @@ void ConnectionEvictor::evict_largest_buffers(const limits::MemoryPressure& pres
   for (auto& [rank, bytes, idle_ms, connection] : large)
     rank = site_bytes[connections_.at(connection).site_id()] += bytes;
   std::sort(large.begin(), large.end(), std::greater<>());
-  std::size_t freed_bytes = 0;
+  std::size_t freed_bytes = 0, held_bytes = 0;
+  for (const auto& site : site_bytes) held_bytes += site.second;
   for (const auto& [rank, bytes, idle_ms, connection] : large) {
     if (freed_bytes > pressure.deficit_bytes / workers_) break;
+    // The memory may belong to another worker, and the last connections of this one to quiet sites.
+    if (held_bytes < kNegligibleClients * kClientBytes && shares_connections()) break;
+    held_bytes -= bytes;
     // The end of one request can end others that share its fetch.
     if (!connections_.contains(connection)) continue;
     // Queued bodies may be shared with the cache, so closing their connection may free much less.

@@ -16,6 +16,8 @@ namespace meridian::edge {
 
 // The estimated memory of a connection or a request, without its bodies.
 inline constexpr std::size_t kClientBytes = std::size_t{32} << 10U;
+// A worker with several sites keeps so many small connections even when the memory is exhausted.
+inline constexpr std::size_t kNegligibleClients = 24;
 
 struct WorkerConnection {
   std::unique_ptr<ConnectionSiteTracker> tracker;  // nullptr for HTTP/3, and on an edge with one site

@@ -294,7 +294,8 @@ void Worker::on_client_rejected() {
 
 bool Worker::admit_connection(bool may_evict) {
   AllocationMeter::charge(kClientBytes);
-  if (context_.memory_pressure().deficit_bytes == 0) {
+  if (context_.memory_pressure().deficit_bytes == 0 ||
+      (connections_.size() < kNegligibleClients && evictor_.shares_connections())) {
     evicted_for_memory_ = 0;
   } else {
     if (may_evict && evicted_for_memory_ == 0)

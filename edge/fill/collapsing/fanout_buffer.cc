@@ -86,9 +86,9 @@ bool FanoutBuffer::can_start_at(std::uint64_t offset) const {
 bool FanoutBuffer::add_cursor(Cursor& cursor) {
   const OptionalLock lock(mutex_, is_shared_);
   if (cursor.offset < first_offset_ && !backing_) return false;
-  ++joined_;
+  cursor.number = ++joined_;
   if (is_shared_)
-    cursors_.push_back(&cursor);
+    cursors_[{cursor.offset, cursor.number}] = &cursor;
   else
     sole_cursor_ = &cursor;
   return true;
@@ -97,7 +97,7 @@ bool FanoutBuffer::add_cursor(Cursor& cursor) {
 void FanoutBuffer::remove_cursor(const Cursor& cursor) {
   const OptionalLock lock(mutex_, is_shared_);
   if (is_shared_)
-    std::erase(cursors_, &cursor);
+    cursors_.erase({cursor.offset, cursor.number});
   else
     sole_cursor_ = nullptr;
   if (!is_retaining_) discard_consumed_pieces();
@@ -123,11 +123,13 @@ FanoutBuffer::ReadResult FanoutBuffer::read(Cursor& cursor, SharedBytes* to, std
   auto at = std::partition_point(first, pieces_.end(), [&](const Piece& piece) {
     return piece.offset + piece.slice.size <= cursor.offset;
   });
+  std::uint64_t offset = cursor.offset;
   for (; at != pieces_.end() && progress.pieces < max; ++at) {
-    const std::size_t skip = static_cast<std::size_t>(cursor.offset - at->offset);
+    const std::size_t skip = static_cast<std::size_t>(offset - at->offset);
     to[progress.pieces++] = at->slice.subrange(skip, at->slice.size - skip);
-    cursor.offset = at->offset + at->slice.size;
+    offset = at->offset + at->slice.size;
   }
+  move_cursor(cursor, offset);
   if (!is_retaining_) discard_consumed_pieces();
   progress.has_more = cursor.offset < end_offset_;
   progress.state = progress.has_more ? BodyState::kStreaming : body;
@@ -143,7 +145,16 @@ FanoutBuffer::ReadResult FanoutBuffer::read(Cursor& cursor, SharedBytes* to, std
 
 void FanoutBuffer::seek(Cursor& cursor, std::uint64_t offset) {
   const OptionalLock lock(mutex_, is_shared_);
-  cursor.offset = offset;
+  move_cursor(cursor, offset);
+}
+
+void FanoutBuffer::move_cursor(Cursor& cursor, std::uint64_t offset) {
+  const std::uint64_t before = std::exchange(cursor.offset, offset);
+  if (cursors_.empty() || before == offset) return;
+  if (auto node = cursors_.extract({before, cursor.number})) {
+    node.key().first = offset;
+    cursors_.insert(std::move(node));
+  }
 }
 
 Ref<const RefCounted> FanoutBuffer::backing_store() const {
@@ -167,7 +178,7 @@ void FanoutBuffer::discard_consumed_pieces() {
   if (pieces_.empty()) return;
   std::uint64_t slowest = end_offset_;
   if (sole_cursor_ != nullptr) slowest = std::min(slowest, sole_cursor_->offset);
-  for (const Cursor* cursor : cursors_) slowest = std::min(slowest, cursor->offset);
+  if (!cursors_.empty()) slowest = std::min(slowest, cursors_.begin()->second->offset);
   if (backing_) {
     // Keep at most the last kWindow bytes for slow readers, which can read older bytes from the backing
     // store. Also keep all bytes that the backing store lacks, because more readers may join.
@@ -197,24 +208,21 @@ void FanoutBuffer::discard_consumed_pieces() {
 std::uint64_t FanoutBuffer::producer_lead_bytes() const {
   if (sole_cursor_ != nullptr) return end_offset_ - std::min(end_offset_, sole_cursor_->offset);
   if (cursors_.empty()) return 0;
-  std::uint64_t fastest = 0;
-  for (const Cursor* cursor : cursors_) fastest = std::max(fastest, cursor->offset);
-  return end_offset_ - std::min(end_offset_, fastest);
+  return end_offset_ - std::min(end_offset_, cursors_.rbegin()->second->offset);
 }
 
 // Returns the slowest reader if it is more than kWindow bytes behind the fastest and the memory budget for
 // slow readers is exhausted. Otherwise returns nullptr.
 FanoutBuffer::Cursor* FanoutBuffer::find_blocking_reader() const {
   if (is_retaining_ || backing_ || cursors_.empty() || (budget_ && !budget_->is_exhausted())) return nullptr;
-  const auto [slowest, fastest] =
-      std::minmax_element(cursors_.begin(), cursors_.end(),
-                          [](const Cursor* one, const Cursor* other) { return one->offset < other->offset; });
+  Cursor* const slowest = cursors_.begin()->second;
+  const Cursor* const fastest = cursors_.rbegin()->second;
   // Lag is measured against the fastest reader, but fast readers leave once the body is complete. So for a
   // complete body, measure against a position no earlier than kWindow bytes before its end.
   const std::uint64_t last_window =
       state() == BodyState::kComplete ? end_offset_ - std::min(end_offset_, kWindow) : 0;
-  const std::uint64_t front = std::max(std::min((*fastest)->offset, end_offset_), last_window);
-  return front > (*slowest)->offset + kWindow ? *slowest : nullptr;
+  const std::uint64_t front = std::max(std::min(fastest->offset, end_offset_), last_window);
+  return front > slowest->offset + kWindow ? slowest : nullptr;
 }
 
 bool FanoutBuffer::can_verify_resume(const Cursor& cursor) const {
@@ -240,7 +248,7 @@ void FanoutBuffer::drop_reader(Cursor& cursor) {
   cursor.is_dropped = true;
   if (discarded_ && cursor.offset == first_offset_) cursor.digest = {first_offset_, discarded_->value()};
   ++dropped_;
-  std::erase(cursors_, &cursor);
+  cursors_.erase({cursor.offset, cursor.number});
   discard_consumed_pieces();
 }
 

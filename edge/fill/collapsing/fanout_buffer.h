@@ -3,8 +3,10 @@
 #include <atomic>
 #include <compare>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "edge/fill/collapsing/slow_reader_budget.h"
@@ -40,6 +42,7 @@ class FanoutBuffer {
     bool is_dropped = false;
     // Set when `is_dropped` becomes true: the hash of the bytes that the reader has already read, if known.
     std::optional<PrefixDigest> digest{};
+    std::size_t number = 0;  // in the order of joining
   };
   struct ReadResult {
     std::size_t pieces = 0;
@@ -109,6 +112,7 @@ class FanoutBuffer {
   void append(SharedBytes piece);
   void set_final_state(BodyState state) { state_.store(state, std::memory_order_release); }
 
+  void move_cursor(Cursor& cursor, std::uint64_t offset) REQUIRES(mutex_);
   void discard_consumed_pieces() REQUIRES(mutex_);
   std::uint64_t producer_lead_bytes() const REQUIRES(mutex_);
   Cursor* find_blocking_reader() const REQUIRES(mutex_);
@@ -137,7 +141,8 @@ class FanoutBuffer {
   std::unique_ptr<IncrementalHash> discarded_ GUARDED_BY(mutex_);
   Ref<const RefCounted> backing_ GUARDED_BY(mutex_);
   std::uint64_t backing_bytes_ GUARDED_BY(mutex_) = 0;
-  std::vector<Cursor*> cursors_ GUARDED_BY(mutex_);
+  // Sorted by offset and number, so that a read does not visit thousands of other readers.
+  std::map<std::pair<std::uint64_t, std::size_t>, Cursor*> cursors_ GUARDED_BY(mutex_);
   // The only reader's cursor if the buffer is not shared; `cursors_` is then unused.
   const Cursor* sole_cursor_ GUARDED_BY(mutex_) = nullptr;
   std::unique_ptr<SlowReaderBudget> budget_ GUARDED_BY(mutex_);
