@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "lib/http/message.h"
 #include "lib/http/text/chars.h"
 
 namespace meridian::http {
