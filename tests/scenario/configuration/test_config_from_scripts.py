@@ -118,8 +118,10 @@ def test_roles_are_limited_to_sites(fleet, meridian, app):  # noqa: F811
         assert refused.returncode == 1, refused
 
     fleet.log_in(operator)
+    shown = meridian("config", "show").stdout
+    assert "shop" in shown and "bank" not in shown
     assert meridian("purge", "--site", "shop").returncode == 0
-    for arguments in (["purge", "--site", "bank"], ["purge", "--tag", "t"], ["config", "show"], ["config", "rollback", "--yes"], ["config", "halt"],
+    for arguments in (["purge", "--site", "bank"], ["purge", "--tag", "t"], ["config", "history"], ["config", "rollback", "--yes"], ["config", "halt"],
                       ["edge", "add", "e1", "--region", "eu"], ["logs"], ["logs", "--site", "bank"]):
         assert meridian(*arguments).returncode == 1, arguments
     assert meridian("logs", "--site", "shop", "--for", "1ms").returncode == 0
