@@ -63,7 +63,7 @@ class SlicedBodySource final : public BodySource {
   std::string error() const override { return error_; }
   const Object& object() const { return *object_; }
   // Returns true if the read has failed although a fetch of the whole body may still yield the same bytes.
-  bool needs_whole_body() const { return error_ == kNotSlicedError; }
+  bool needs_whole_body() const { return error_ == kRangeIgnoredError; }
 
  private:
   // read_from_slice_fetch() reads from the running fetch of a slice. read_from_cached_slice() reads a slice

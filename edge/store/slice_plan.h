@@ -48,8 +48,9 @@ enum class SliceResponseKind : std::uint8_t {
   kNotSliced,  // the origin did not send the requested range, or sent no strong validator
   kFailed,     // the origin failed or refused the request; stored slices stay valid
 };
-// The error of a slice fetch after kNotSliced.
-inline constexpr const char* kNotSlicedError = "the origin does not answer range requests for this content";
+// The error of a slice fetch that has got the whole body.
+inline constexpr const char* kRangeIgnoredError =
+    "the origin does not answer range requests for this content";
 // Classifies the response to a request for a slice of `stored`. `body_bytes` is its declared length.
 SliceResponseKind classify_slice_response(const http::ResponseHead& answer,
                                           std::optional<std::uint64_t> body_bytes, const ByteSpan& requested,

@@ -56,7 +56,8 @@ void SliceFetch::on_head(const http::ResponseHead& head, std::optional<std::uint
     ++resumes_;
     return schedule_origin_request(0);
   }
-  if (answer != SliceResponseKind::kGood) return reject_response(answer);
+  if (answer != SliceResponseKind::kGood)
+    return reject_response(answer, head.status == 200 && !head.fields.has(http::FieldId::kContentRange));
   const bool is_for_all = sharing == Revalidation::SliceSharing::kAllRequests;
   if (!length)
     unverified_ = BufferedResponse{is_for_all};
@@ -222,7 +223,7 @@ void SliceFetch::request_remaining_range() {
 }
 
 // Fails the fetch without using any of the body, because the response is not the requested range.
-void SliceFetch::reject_response(SliceResponseKind answer) {
+void SliceFetch::reject_response(SliceResponseKind answer, bool is_whole_body) {
   stats::ThreadCounters& counters = scope_.context.counters();
   if (answer == SliceResponseKind::kFailed) {
     counters.add(stats::kSliceFetches, stats::SliceEnd::kFailed);
@@ -234,7 +235,9 @@ void SliceFetch::reject_response(SliceResponseKind answer) {
   counters.add(stats::kSliceFetches, changed ? stats::SliceEnd::kChanged : stats::SliceEnd::kNotSliced);
   scope_.context.store().remove_sliced_object(*scope_.plan.stale);
   fail({ErrorCode::kInvalid, ErrorSource::kOrigin, true,
-        changed ? "the content changed at the origin while its ranges were being fetched" : kNotSlicedError},
+        changed         ? "the content changed at the origin while its ranges were being fetched"
+        : is_whole_body ? kRangeIgnoredError
+                        : "the origin does not answer range requests correctly"},
        stats::Refetch::kChanged);
 }
 

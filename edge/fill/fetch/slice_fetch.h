@@ -58,7 +58,7 @@ class SliceFetch final : public LoopOwnedFetch, public upstream::FetchHandler, p
   bool try_resume(const Error& error);
   void schedule_origin_request(std::int64_t delay_ms);
   void request_remaining_range();
-  void reject_response(SliceResponseKind answer);
+  void reject_response(SliceResponseKind answer, bool is_whole_body = false);
   void fail(const Error& error, std::optional<stats::Refetch> remedy = {});
   void close_and_unregister();
 
