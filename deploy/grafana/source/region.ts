@@ -69,7 +69,7 @@ export const region: Board = {
           queries: [query("{{edge}} {{limit}}", edge.rate("meridian_edge_limit_reached_total", "edge, limit", 'limit!="idle_timeout"'))] }),
         events(70, "Shed for overload", {
           help: "The edge gets more than it can serve, and refuses some requests. See docs/operate/capacity.md.",
-          empty: "No overload in this period", unit: "reqps", width: 6, tint: "red",
+          empty: "No overload in this period", unit: "reqps", width: 6, tint: "red", stacked: false,
           queries: [
             query("{{edge}} {{cause}}", edge.rate("meridian_edge_overload_shed_total", "edge, cause")),
             query("site {{site}}", edge.rate("meridian_edge_site_shed_total", "site")),
