@@ -1,5 +1,7 @@
 #include "edge/worker/connection_evictor.h"
 
+#include <sys/ioctl.h>
+
 #include <algorithm>
 #include <map>
 #include <tuple>
@@ -9,6 +11,15 @@
 #include "edge/limits/load_shed_policy.h"
 
 namespace meridian::edge {
+namespace {
+
+bool has_unread_input(http::ServerConnection& connection) {
+  const Stream* const stream = connection.tcp_stream();
+  int bytes = 0;
+  return stream != nullptr && ::ioctl(stream->fd(), FIONREAD, &bytes) == 0 && bytes > 0;
+}
+
+}  // namespace
 
 bool ConnectionEvictor::shares_connections() const {
   const SiteTable& sites = *context_.current_site_view()->table;
@@ -57,7 +68,7 @@ std::size_t ConnectionEvictor::evict_from_largest_site(stats::OverloadCause caus
     return 0;
   }
   std::vector<Candidate>& held = largest->second;
-  const std::size_t count = 1 + held.size() / kBatchDivisor;
+  std::size_t count = 1 + held.size() / kBatchDivisor;
   const auto end = held.begin() + static_cast<std::ptrdiff_t>(count);
   std::partial_sort(held.begin(), end, held.end(), [](const Candidate& a, const Candidate& b) {
     return std::tie(a.unused_since, b.opened_us) < std::tie(b.unused_since, a.opened_us);
@@ -66,7 +77,12 @@ std::size_t ConnectionEvictor::evict_from_largest_site(stats::OverloadCause caus
     if (each->tunnel != nullptr) {
       each->tunnel->abort_now();
     } else if (connections_.contains(each->connection)) {
-      evict_connection(*each->connection);
+      // A first request that only waits for this worker may belong to any site.
+      if (largest->first == ConnectionSiteTracker::kNoRequestYet && cause != stats::OverloadCause::kMemory &&
+          has_unread_input(*each->connection))
+        --count;
+      else
+        evict_connection(*each->connection);
     }
   }
   context_.counters().add_n(stats::kShed, count, stats::Shed::kConnection, cause);

@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import random
 import resource
 import signal
@@ -39,11 +40,12 @@ def site(app, host, **keys):
 
 @pytest.fixture
 def shared_edge(start, tmp_path, app):
-    def start_edge(hosts=(NOISY, QUIET), descriptors=1024, noisy=None, **top):
+    def start_edge(hosts=(NOISY, QUIET), descriptors=1024, noisy=None, pass_fds=(), **top):
         file = tmp_path / "edge.yaml"
         file.write_text(json.dumps({"listen": [{"address": "127.0.0.1:0"}], "admin": {"address": "127.0.0.1:0"}, "workers": 1,
                                     "sites": [site(app, host, **(noisy if noisy and host == NOISY else {})) for host in hosts], **top}))
-        process = start("meridian-edge", "--config", file, preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors)))
+        process = start("meridian-edge", "--config", file, pass_fds=pass_fds,
+                        preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors)))
         return Edge(process, file, admin=True)
 
     return start_edge
@@ -122,6 +124,18 @@ def test_new_clients_are_served_within_a_burst_of_connections(shared_edge, held,
     finally:
         served.process.signal(signal.SIGCONT)
     assert [client.read_response().body for client in quiet] == [b"quiet"] * 10
+
+
+def test_unread_requests_do_not_give_way_to_later_ones(shared_edge, held):
+    """Inherited files hold most descriptors, as idle origin connections may, so one batch of new clients takes the rest."""
+    served = shared_edge(descriptors=800, pass_fds=[held.enter_context(open(os.devnull)).fileno() for _ in range(540)])
+    assert_quiet_site_is_served(served)
+    served.process.signal(signal.SIGSTOP)
+    try:
+        quiet = [hold(held, served, "/hit", {"Connection": "close"}, QUIET) for _ in range(55)]
+    finally:
+        served.process.signal(signal.SIGCONT)
+    assert all(client.read_response().status in (200, 503) for client in quiet)
 
 
 COSTLY = "a[ab]{400}c"
