@@ -319,7 +319,10 @@ bool Worker::should_delay_accepts() {
   constexpr std::size_t kAlwaysAccepted = 8, kShareDivisor = 8;
   const std::size_t pending = new_connections_.count(loop_.now_us());
   if (pending <= std::max(kAlwaysAccepted, connections_.size() / kShareDivisor)) return false;
-  if (context_.connection_share().is_short(context_.current_site_view()->table->config())) return true;
+  // For descriptors the delay begins late, because shedding does not see a flood in the kernel's queue.
+  if (2 * reserved_.size() >= max_reserved_connections()) return true;
+  const std::uint64_t limit = context_.current_site_view()->table->config().limits.connections;
+  if (limit != 0 && open_connections_.load(std::memory_order_relaxed) > limit - limit / 5) return true;
   // A connection takes most of its memory later, in the TLS handshake and for its first request.
   const limits::MemoryPressure memory = context_.memory_pressure();
   return memory.ratio > 0 && memory.bytes_until(limits::MemoryPressure::kStopStoringFrom) <
