@@ -9,7 +9,6 @@
 #include "control-plane/dns/saved_state.h"
 #include "control-plane/observer/health_probe_settings.h"
 #include "control-plane/observer/node_observer_reports.h"
-#include "lib/base/aead.h"
 #include "lib/wire/fault_summary.h"
 #include "lib/wire/report.h"
 
@@ -24,11 +23,12 @@ std::string state_folder(const config::DnsConfig& config) {
 // Returns the default health observer settings. An observer cannot vote on its own region, so the name server
 // gets a unique pseudo-region. It can then declare any real region dead, even if that region's edges and the
 // control plane fail together.
-config::DnsObserveConfig default_observe_config() {
+config::DnsObserveConfig default_observe_config(Random& random) {
   constexpr std::size_t kMaxHostBytes = 40;
   config::DnsObserveConfig config;
   const std::string host = config::observer_name(config).substr(0, kMaxHostBytes);
-  config.name = "ns-" + (wire::is_edge_name(host) ? host + "-" : "") + random_hex(3);
+  config.name =
+      "ns-" + (wire::is_edge_name(host) ? host + "-" : "") + std::to_string(random.next_u64() % 100'000'000);
   config.region = config.name;
   return config;
 }
@@ -60,7 +60,8 @@ Result<std::unique_ptr<RegionHealthMonitor>> RegionHealthMonitor::create(const c
                                                 /*trusts_regions=*/true,
                                                 {.loop = self->deps_.loop,
                                                  .on_update = [self] { self->count_health_votes(); },
-                                                 .logger = self->deps_.logger});
+                                                 .logger = self->deps_.logger,
+                                                 .platform = self->deps_.platform});
   if (!observer) return Failure(observer.error());
   self->observer_ = *std::move(observer);
   if (Result<void> read = self->load_saved_state(); !read) return Failure(read.error());
@@ -84,7 +85,7 @@ Result<void> RegionHealthMonitor::load_saved_state() {
 }
 
 RegionHealthMonitor::RegionHealthMonitor(const config::DnsConfig& config, Dependencies deps)
-    : config_(config.observe ? *config.observe : default_observe_config()),
+    : config_(config.observe ? *config.observe : default_observe_config(deps.loop.random())),
       has_control_(config.control.has_value()),
       folder_(state_folder(config)),
       reach_(config::origin_address_rules(config.listen.front().address, config_.allow_origins)),

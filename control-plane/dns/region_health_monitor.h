@@ -33,6 +33,7 @@ class RegionHealthMonitor {
     // Called with the effective health verdicts whenever they change.
     std::function<void(std::vector<wire::RegionHealthVerdict>)> changed;
     Logger logger;
+    probe::ObserverPlatform platform = {};
   };
   [[nodiscard]] static Result<std::unique_ptr<RegionHealthMonitor>> create(const config::DnsConfig& config,
                                                                            Dependencies deps);
@@ -47,6 +48,8 @@ class RegionHealthMonitor {
   // Runs the event loop until the first probes show which regions respond, for at most
   // StartupHealthCheck::kMaxWaitMs.
   void wait_for_first_probes();
+  // Returns true if wait_for_first_probes() would return at once.
+  bool may_answer_queries() const { return startup_.may_answer_queries(); }
   void report_metrics(stats::MetricSink& scrape) const;
 
  private:

@@ -1,68 +1,43 @@
 #include "lib/probe/neighbour_gossip.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <array>
-#include <cerrno>
 #include <cstdlib>
 #include <utility>
-
-#include "lib/net/system_error.h"
 
 namespace meridian::probe {
 namespace {
 
-// Maximum datagrams read per loop iteration, across all senders.
-constexpr int kMaxAtOnce = 64;
 // How long a neighbour's observation of a region is kept. Spans several broadcasts, so that a few lost
 // messages do no harm.
 constexpr std::int64_t kKeepMs = 4 * NeighbourGossip::kBroadcastIntervalMs;
 // Log a warning when a neighbour has sent nothing for this long.
 constexpr std::int64_t kSilentMs = 5000;
 
-Result<SocketAddress> bind_to(int fd, const SocketAddress& address) {
-  sockaddr_in6 bound{};
-  socklen_t size = sizeof bound;
-  const bool is_bound = fd >= 0 && ::bind(fd, address.as_sockaddr(), address.sockaddr_size()) == 0 &&
-                        ::getsockname(fd, reinterpret_cast<sockaddr*>(&bound), &size) == 0;
-  if (is_bound) return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&bound), size);
-  const int error = errno;
-  return bind_failure("cannot listen for neighbours at " + address.to_string() + " by UDP", address.port(),
-                      error);
-}
-
 }  // namespace
 
 Result<std::unique_ptr<NeighbourGossip>> NeighbourGossip::open(Options options, Dependencies parts) {
-  const int fd = ::socket(options.listen.family(), SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  const Result<SocketAddress> bound = bind_to(fd, options.listen);
-  if (!bound) {
-    if (fd >= 0) ::close(fd);
-    return Failure(bound.error());
-  }
-  options.listen = *bound;
-  return std::unique_ptr<NeighbourGossip>(new NeighbourGossip(fd, std::move(options), std::move(parts)));
+  std::unique_ptr<NeighbourGossip> gossip(new NeighbourGossip(std::move(options), std::move(parts)));
+  NeighbourGossip* const self = gossip.get();
+  auto socket = self->parts_.platform.open_socket(
+      self->parts_.loop, self->options_.listen,
+      [self](std::string_view datagram, const SocketAddress& from) { self->handle_message(datagram, from); });
+  if (!socket) return Failure(socket.error());
+  self->socket_ = *std::move(socket);
+  self->set_neighbour_addresses(self->options_.addresses);
+  self->timer_.arm(1);
+  return gossip;
 }
 
-NeighbourGossip::NeighbourGossip(int fd, Options options, Dependencies parts)
+NeighbourGossip::NeighbourGossip(Options options, Dependencies parts)
     : options_(std::move(options)),
       parts_(std::move(parts)),
-      socket_(fd),
       run_(random_u64()),
-      watch_(parts_.loop, fd, *this),
-      timer_(parts_.loop, [this] { broadcast_observations(); }) {
-  set_neighbour_addresses(options_.addresses);
-  watch_.set_interest(true, false);
-  timer_.arm(1);
-}
-
-NeighbourGossip::Socket::~Socket() { ::close(fd); }
+      timer_(parts_.loop, [this] { broadcast_observations(); }) {}
 
 void NeighbourGossip::set_neighbour_addresses(const std::vector<SocketAddress>& addresses) {
   const std::vector<NeighbourState> before = std::exchange(neighbours_, {});
   for (const SocketAddress& address : addresses) {
-    if (address == options_.listen) continue;
+    if (address == socket_->address()) continue;
     const auto found = std::find_if(before.begin(), before.end(),
                                     [&](const NeighbourState& each) { return each.address == address; });
     neighbours_.push_back(found == before.end() ? NeighbourState() : *found);
@@ -88,24 +63,7 @@ void NeighbourGossip::broadcast_observations() {
       to.is_alive = false;
       parts_.logger.warning("neighbour " + to.address.to_string() + " is silent");
     }
-    // Ignore send errors: UDP is lossy anyway, and the next message follows soon.
-    for (const std::string& datagram : datagrams)
-      ::sendto(socket_.fd, datagram.data(), datagram.size(), 0, to.address.as_sockaddr(),
-               to.address.sockaddr_size());
-  }
-}
-
-void NeighbourGossip::on_fd_ready(bool, bool) {
-  std::array<char, GossipMessageCipher::kMaxFragmentedBytes> buffer;
-  for (int i = 0; i < kMaxAtOnce; ++i) {
-    sockaddr_in6 from{};
-    socklen_t size = sizeof from;
-    const ssize_t got =
-        ::recvfrom(socket_.fd, buffer.data(), buffer.size(), 0, reinterpret_cast<sockaddr*>(&from), &size);
-    if (got < 0 && errno != ECONNREFUSED && errno != EINTR) return;
-    if (got > 0)
-      handle_message({buffer.data(), static_cast<std::size_t>(got)},
-                     SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&from), size));
+    for (const std::string& datagram : datagrams) socket_->send(datagram, to.address);
   }
 }
 

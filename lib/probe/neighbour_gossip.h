@@ -14,6 +14,7 @@
 #include "lib/net/address.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/probe/neighbour_message.h"
+#include "lib/probe/observer_platform.h"
 #include "lib/wire/verdict.h"
 
 namespace meridian::probe {
@@ -26,7 +27,7 @@ namespace meridian::probe {
 //
 // Only one report is kept per source address. A neighbour therefore cannot gain extra votes on a region's
 // health by sending under several names.
-class NeighbourGossip final : FdHandler {
+class NeighbourGossip {
  public:
   static constexpr std::int64_t kBroadcastIntervalMs = 500;
   // The maximum allowed clock skew between nodes.
@@ -43,13 +44,14 @@ class NeighbourGossip final : FdHandler {
     std::function<wire::ObserverHealthReport()> local_view;  // returns this node's current observations
     std::function<void()> on_message;                        // called after each accepted message
     Logger logger;
+    ObserverPlatform platform = {};
   };
   [[nodiscard]] static Result<std::unique_ptr<NeighbourGossip>> open(Options options, Dependencies parts);
   NeighbourGossip(const NeighbourGossip&) = delete;
   NeighbourGossip& operator=(const NeighbourGossip&) = delete;
 
   // The bound UDP address, including a port chosen by the kernel.
-  const SocketAddress& address() const { return options_.listen; }
+  const SocketAddress& address() const { return socket_->address(); }
   void broadcast_observations();
   // Replaces the list of neighbours, preserving the state of those that remain.
   void set_neighbour_addresses(const std::vector<SocketAddress>& addresses);
@@ -77,27 +79,17 @@ class NeighbourGossip final : FdHandler {
     bool is_self = false;
     bool is_alive = false;  // true from the neighbour's first valid message until it is silent for kSilentMs
   };
-  // Owns the descriptor, so that it is closed only after the FdWatch is destroyed.
-  struct Socket {
-    const int fd;
-    explicit Socket(int opened) : fd(opened) {}
-    ~Socket();
-    Socket(const Socket&) = delete;
-    Socket& operator=(const Socket&) = delete;
-  };
-  NeighbourGossip(int fd, Options options, Dependencies parts);
-  void on_fd_ready(bool readable, bool writable) override;
+  NeighbourGossip(Options options, Dependencies parts);
   void handle_message(std::string_view datagram, const SocketAddress& from);
   std::string handle_message(const Result<NeighbourMessage>& message, NeighbourState& from);
 
   const Options options_;
   const Dependencies parts_;
-  const Socket socket_;
   const std::uint64_t run_;
   std::int64_t last_us_ = 0;  // timestamp of the last datagram sent
   std::vector<NeighbourState> neighbours_;
   bool logged_unknown_sender_ = false;  // true once a message from an unknown sender has been logged
-  FdWatch watch_;
+  std::unique_ptr<GossipSocket> socket_;
   Timer timer_;
 };
 

@@ -45,7 +45,8 @@ Result<void> GossipingHealthObserver::open_gossip_socket(const SocketAddress& li
                                           {.loop = parts_.loop,
                                            .local_view = local_view,
                                            .on_message = [this] { on_neighbour_update(); },
-                                           .logger = parts_.logger});
+                                           .logger = parts_.logger,
+                                           .platform = parts_.platform});
   if (!neighbours) return Failure(neighbours.error());
   gossip_ = *std::move(neighbours);
   return {};
@@ -79,7 +80,8 @@ GossipingHealthObserver::GossipingHealthObserver(Options options, Dependencies p
                        parts_.on_update();
                      });
                    },
-               .logger = parts_.logger}) {}
+               .logger = parts_.logger,
+               .loop = parts_.platform.probe_loop}) {}
 
 GossipingHealthObserver::~GossipingHealthObserver() { thread_.stop(); }
 

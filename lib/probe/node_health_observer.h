@@ -34,6 +34,7 @@ class GossipingHealthObserver {
     EventLoop& loop;
     std::function<void()> on_update;  // called when this node or a neighbour has new observations
     Logger logger;
+    ObserverPlatform platform = {};
   };
   [[nodiscard]] static Result<std::unique_ptr<GossipingHealthObserver>> create(Options options,
                                                                                Dependencies parts);

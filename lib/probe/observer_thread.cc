@@ -18,7 +18,7 @@ void ObserverThread::configure(std::optional<Settings> settings) {
       config_.sites = std::move(settings->sites);
     }
   }
-  if (!is_on && !thread_.joinable()) return;
+  if (!is_on && loop_ == nullptr) return;
   if (const auto started = start(); !started)
     return parts_.logger.error("cannot observe other regions: " + started.error().context);
   post_config_update();
@@ -50,15 +50,16 @@ void ObserverThread::post_config_update() {
 }
 
 Result<void> ObserverThread::start() {
-  if (thread_.joinable()) return {};
-  auto loop = EventLoop::create();
-  if (!loop) return Failure(loop.error());
-  loop_ = *std::move(loop);
-  {
-    MutexLock lock(mutex_);
-    has_loop_ = true;
+  if (loop_ != nullptr) return {};
+  if (parts_.loop == nullptr) {
+    auto loop = EventLoop::create();
+    if (!loop) return Failure(loop.error());
+    own_loop_ = *std::move(loop);
+    thread_.start("region-probes", *own_loop_);
   }
-  thread_.start("region-probes", *loop_);
+  loop_ = parts_.loop != nullptr ? parts_.loop : own_loop_.get();
+  MutexLock lock(mutex_);
+  has_loop_ = true;
   return {};
 }
 
@@ -106,12 +107,11 @@ std::optional<std::vector<RegionHealthObserver::RegionStatus>> ObserverThread::r
 }
 
 void ObserverThread::stop() {
-  if (!thread_.joinable()) return;
   {
     MutexLock lock(mutex_);
     has_loop_ = false;
   }
-  thread_.stop();
+  if (thread_.joinable()) thread_.stop();
   observer_.reset();
 }
 

@@ -28,6 +28,8 @@ class ObserverThread {
     Logger logger;
     // Receives the results after each probe, on the observer thread. Optional.
     std::function<void(const std::vector<RegionHealthObserver::RegionStatus>&)> on_results = {};
+    // If set, the probes run on this loop and no thread starts. The loop must not run after stop().
+    EventLoop* loop = nullptr;
   };
   explicit ObserverThread(Dependencies parts) : parts_(std::move(parts)) {}
   ~ObserverThread() { stop(); }
@@ -59,7 +61,8 @@ class ObserverThread {
   void publish_results() EXCLUDES(mutex_);
 
   const Dependencies parts_;
-  std::unique_ptr<EventLoop> loop_;
+  std::unique_ptr<EventLoop> own_loop_;
+  EventLoop* loop_ = nullptr;                       // nullptr until probing is first enabled
   std::unique_ptr<RegionHealthObserver> observer_;  // nullptr while probing is disabled
 
   // Guards the thread's configuration and results. Held while they are copied.
