@@ -220,7 +220,7 @@ inline const std::vector<std::string_view> kClassesInSeveralFiles = {
 };
 
 // The C++ tests in these folders cover whole programs or the whole tree, so they mirror no source.
-inline const std::vector<std::string_view> kSystemTestFolders = {"tests/health/simulated/", "tests/sim/",
+inline const std::vector<std::string_view> kSystemTestFolders = {"tests/health/", "tests/sim/",
                                                                  "tests/tidy/"};
 
 inline constexpr std::size_t kMostFilesInFolder = 80;  // of C++ and Python

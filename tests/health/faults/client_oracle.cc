@@ -1,0 +1,128 @@
+#include "tests/health/faults/client_oracle.h"
+
+#include <algorithm>
+
+namespace meridian::faults {
+
+ClientOracle::ClientOracle(const Schedule& schedule, HostId name_server, Outcome& outcome)
+    : schedule_(schedule),
+      fleet_(schedule.fleet),
+      name_server_(name_server),
+      outcome_(outcome),
+      endpoints_(8 * fleet_.edges.size()) {
+  for (std::size_t region = 0; region < fleet_.regions; ++region)
+    edges_of_region_.push_back(fleet_.hosts_in(region) & fleet_.hosts_with(Role::kEdge));
+}
+
+std::size_t ClientOracle::index_of(HostId edge, const Service& service) const {
+  return 8 * edge + 4 * static_cast<std::size_t>(service.site) +
+         2 * static_cast<std::size_t>(service.family) + (service.port == kHttpsPort ? 1 : 0);
+}
+
+const ClientOracle::Endpoint& ClientOracle::endpoint(HostId edge, const Answer& answer,
+                                                     std::uint16_t port) const {
+  return endpoints_[index_of(edge, {answer.site, answer.family, port})];
+}
+
+void ClientOracle::update(std::int64_t now_ms) {
+  const GroundTruth truth(schedule_, now_ms);
+  const AvailableEvidence evidence(truth, name_server_);
+  is_reachable_ = responds(truth.state_of(name_server_)) &&
+                  truth.connects({fleet_.clients, name_server_, kDnsPort, Family::kIpv4, Protocol::kUdp});
+  const auto update_endpoint = [&](HostId edge, const Service& service) {
+    Endpoint& point = endpoints_[index_of(edge, service)];
+    const std::optional<Exemption> exemption = evidence.exemption(edge, service);
+    point.quality = truth.request(fleet_.clients, edge, service);
+    const bool fails = point.quality == Quality::kFailed, works = point.quality == Quality::kGood;
+    // The loss of its witnesses is no reason to forget a failure that the fleet has had time to find.
+    const bool is_remembered = exemption == Exemption::kNoWitness && point.fails_evidently.is_overdue(now_ms);
+    point.fails.set(fails, now_ms);
+    point.fails_evidently.set(fails && (!exemption || is_remembered), now_ms);
+    point.works.set(works, now_ms);
+    point.works_evidently.set(works && !exemption, now_ms);
+    if (exemption) point.last_exemption = exemption;
+    point.was_impaired = point.was_impaired || !works;
+  };
+  for (const HostId edge : fleet_.edges) {
+    for (const Family family : fleet_.families) {
+      for (const std::uint16_t port : fleet_.ports) {
+        for (const Site site : {Site::kShop, Site::kNews}) update_endpoint(edge, {site, family, port});
+      }
+    }
+  }
+}
+
+void ClientOracle::check(const Answer& answer, std::int64_t now_ms) {
+  if (!is_reachable_) return;
+  if (answer.edges.none()) return add_violation("empty-answer", answer, now_ms);
+  for (const HostId edge : fleet_.edges) {
+    for (const std::uint16_t port : fleet_.ports) check_failover(answer, edge, port, now_ms);
+  }
+  if ((answer.edges & ~edges_of_region_[answer.home]).any()) check_move(answer, now_ms);
+  if (now_ms >= schedule_.end_ms + kReturnMs && !is_at_home(answer))
+    add_violation("never-returned", answer, now_ms);
+}
+
+// An address that has failed for 30 s must be out of the answers if another one has worked for as long.
+void ClientOracle::check_failover(const Answer& answer, HostId edge, std::uint16_t port,
+                                  std::int64_t now_ms) {
+  const Endpoint& given = endpoint(edge, answer, port);
+  if (!given.fails.is_overdue(now_ms)) return;
+  std::optional<Exemption> exemption;
+  for (const HostId other : fleet_.edges) {
+    bool is_better = true;
+    std::optional<Exemption> doubt =
+        given.fails_evidently.is_overdue(now_ms) ? std::nullopt : given.last_exemption;
+    // One answer serves all ports, so the other address must also work wherever the given one does.
+    for (const std::uint16_t each : fleet_.ports) {
+      if (each != port && endpoint(edge, answer, each).fails_evidently.is_overdue(now_ms)) continue;
+      const Endpoint& alternative = endpoint(other, answer, each);
+      is_better = is_better && alternative.works.is_overdue(now_ms);
+      if (!doubt && !alternative.works_evidently.is_overdue(now_ms)) doubt = alternative.last_exemption;
+    }
+    if (!is_better) continue;
+    exemption = doubt;
+    if (doubt) continue;
+    outcome_.required_failover = true;
+    if (answer.edges[edge]) add_violation("not-failed-over", answer, now_ms);
+    return;
+  }
+  if (exemption && answer.edges[edge]) outcome_.exemptions.insert(*exemption);
+}
+
+// Clients must stay in a region that has an address which has always served them.
+void ClientOracle::check_move(const Answer& answer, std::int64_t now_ms) {
+  bool could_stay = false, must_stay = false, is_harmed = false;
+  for (const HostId edge : fleet_.edges) {
+    bool has_served = fleet_.place_of(edge) == answer.home, was_evident = true;
+    for (const std::uint16_t port : fleet_.ports) {
+      const Endpoint& point = endpoint(edge, answer, port);
+      has_served = has_served && !point.was_impaired;
+      was_evident = was_evident && !point.last_exemption;
+      is_harmed = is_harmed || (answer.edges[edge] && point.quality != Quality::kGood);
+    }
+    could_stay = could_stay || has_served;
+    must_stay = must_stay || (has_served && was_evident);
+  }
+  if (must_stay)
+    add_violation(is_harmed ? "moved-to-worse" : "moved-without-cause", answer, now_ms);
+  else if (could_stay)
+    outcome_.exemptions.insert(Exemption::kOnlyObserversFail);
+}
+
+void ClientOracle::add_violation(const std::string& kind, const Answer& answer, std::int64_t now_ms) {
+  if (outcome_.violations.contains(kind)) return;
+  outcome_.violations[kind] = "at " + std::to_string(now_ms / 1000) + " s " +
+                              fleet_.hosts[name_server_].name + " sends " + describe(answer, fleet_);
+}
+
+std::string describe(const Answer& answer, const Topology& fleet) {
+  std::string text =
+      fleet.place_name(answer.home) + "/" + name_of(answer.site) + "/" + name_of(answer.family) + " to";
+  for (const HostId edge : fleet.edges) {
+    if (answer.edges[edge]) text.append(" ").append(fleet.hosts[edge].name);
+  }
+  return text;
+}
+
+}  // namespace meridian::faults

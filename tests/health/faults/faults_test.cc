@@ -1,0 +1,84 @@
+// Searches generated faults for clients that the fleet fails. README.md describes the options.
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <iostream>
+
+#include "lib/base/logger.h"
+#include "tests/health/faults/simulation.h"
+#include "tests/lib/base/rounds.h"
+
+namespace meridian::faults {
+namespace {
+
+struct SearchOptions {
+  std::uint64_t from = 1, schedules = 0, examples = 10;
+  bool prints_trace = false, stops_at_first = false;
+};
+
+// Prints a summary, and returns the number of schedules with a violation.
+std::uint64_t search(const SearchOptions& options) {
+  std::map<std::string, std::vector<std::string>> violations;
+  std::map<Exemption, std::uint64_t> exempted;
+  std::uint64_t count = 0, violating = 0, failovers = 0;
+  for (; count < options.schedules && !(options.stops_at_first && violating > 0); ++count) {
+    const std::uint64_t seed = options.from + count;
+    const Schedule schedule = draw_schedule(seed);
+    if (options.prints_trace) std::cout << schedule.describe() << "\n";
+    const Outcome outcome = simulate(schedule, seed, options.prints_trace);
+    violating += outcome.violations.empty() ? 0 : 1;
+    failovers += outcome.required_failover ? 1 : 0;
+    for (const Exemption exemption : outcome.exemptions) ++exempted[exemption];
+    for (const auto& [kind, text] : outcome.violations)
+      violations[kind].push_back("seed " + std::to_string(seed) + ": " + schedule.describe() + " => " + text);
+  }
+  for (const auto& [kind, lines] : violations) {
+    std::cout << kind << ": " << lines.size() << "\n";
+    for (std::size_t i = 0; i < lines.size() && i < options.examples; ++i)
+      std::cout << "  " << lines[i] << "\n";
+  }
+  for (const auto& [exemption, schedules] : exempted) {
+    const ExemptionText& text = kExemptions[static_cast<std::size_t>(exemption)];
+    std::cout << "exempt as " << text.name << ": " << schedules << " (" << text.reason << ")\n";
+  }
+  std::cout << count << " schedules, " << failovers << " required a failover, " << violating
+            << " with a violation\n";
+  return violating;
+}
+
+TEST(GeneratedFaults, ClientsAreServedInAllSeededSchedules) {
+  EXPECT_EQ(search({.schedules = test::rounds(400)}), 0U);
+}
+
+}  // namespace
+}  // namespace meridian::faults
+
+int main(int argc, char** argv) {
+  // Loading the system's CAs and syncing files to a disk would take longer than the simulation.
+  setenv("SSL_CERT_FILE", "/dev/null", 1);
+  if (access("/dev/shm", W_OK) == 0) setenv("TMPDIR", "/dev/shm", 1);
+  meridian::configure_process_logger("faults_test", {.min_level = meridian::LogLevel::kError});
+  testing::InitGoogleTest(&argc, argv);
+  if (argc == 1) return RUN_ALL_TESTS();
+  meridian::faults::SearchOptions options;
+  const std::map<std::string, std::uint64_t*> numbers = {{"--seed", &options.from},
+                                                         {"--from", &options.from},
+                                                         {"--schedules", &options.schedules},
+                                                         {"--examples", &options.examples}};
+  options.schedules = 1;
+  for (int i = 1; i < argc; ++i) {
+    const std::string flag = argv[i];
+    options.prints_trace = options.prints_trace || flag == "--seed";
+    if (flag == "--until-found") {
+      options.stops_at_first = true;
+    } else if (numbers.contains(flag) && i + 1 < argc) {
+      *numbers.at(flag) = std::strtoull(argv[++i], nullptr, 10);
+    } else {
+      std::cerr
+          << "usage: faults_test [--seed N | --schedules N [--from N] [--examples N] [--until-found]]\n";
+      return 2;
+    }
+  }
+  return meridian::faults::search(options) == 0 ? 0 : 1;
+}

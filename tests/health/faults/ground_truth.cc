@@ -1,0 +1,63 @@
+#include "tests/health/faults/ground_truth.h"
+
+#include <algorithm>
+
+namespace meridian::faults {
+
+Impairment GroundTruth::round_trip(const Flow& flow, std::size_t response_bytes,
+                                   std::size_t request_bytes) const {
+  const Impairment there = schedule_.impairment(flow, Sender::kClient, request_bytes, at_ms_);
+  const Impairment back = schedule_.impairment(flow, Sender::kServer, response_bytes, at_ms_);
+  return {1 - (1 - there.loss) * (1 - back.loss), there.delay_ms + back.delay_ms,
+          there.rejects || back.rejects};
+}
+
+Quality GroundTruth::exchange(const Flow& flow) const {
+  const Impairment path = round_trip(flow);
+  // A loss of 30 % in each direction is a failure, and one of 1 % is normal.
+  if (!responds(state_of(flow.server)) || path.loss > 0.505 || path.delay_ms >= 1500) return Quality::kFailed;
+  return path.loss > 0.025 || path.delay_ms > 50 ? Quality::kDegraded : Quality::kGood;
+}
+
+bool GroundTruth::connects(const Flow& flow) const {
+  return has_process(state_of(flow.server)) && round_trip(flow, kSmallPacketBytes).loss < 1;
+}
+
+bool GroundTruth::has_site(HostId edge, Site site) const {
+  return state_of(edge) == ProgramState::kRunning ||
+         (state_of(edge) == ProgramState::kOutdated && site == Site::kShop);
+}
+
+Quality GroundTruth::origin_fetch(HostId edge) const {
+  // Pooled connections, retries and long timeouts get a response over any path that passes some packets.
+  const auto fetch = [this](const Flow& flow) {
+    const bool is_possible = responds(state_of(flow.server)) && round_trip(flow).loss < 1;
+    return is_possible ? std::min(exchange(flow), Quality::kDegraded) : Quality::kFailed;
+  };
+  const Flow direct{edge, fleet_.origin, kOriginPort};
+  if (connects(direct)) return fetch(direct);
+  Quality best = Quality::kFailed;
+  for (const HostId relay : fleet_.edges) {
+    if (fleet_.place_of(relay) == fleet_.place_of(edge) || state_of(relay) != ProgramState::kRunning)
+      continue;
+    best =
+        std::min(best, std::max(fetch({edge, relay, kPeerPort}), fetch({relay, fleet_.origin, kOriginPort})));
+  }
+  return best;
+}
+
+Quality GroundTruth::request(HostId from, HostId edge, const Service& service) const {
+  if (!has_site(edge, service.site)) return Quality::kFailed;
+  return std::max(exchange({from, edge, service.port, service.family}), origin_fetch(edge));
+}
+
+bool GroundTruth::has_quorum(HostId node) const {
+  std::size_t reached = 0;
+  for (const HostId other : fleet_.control_nodes) {
+    if (std::max(exchange({node, other, kEtcdPort}), exchange({other, node, kEtcdPort})) != Quality::kFailed)
+      ++reached;
+  }
+  return 2 * reached > fleet_.control_nodes.size();
+}
+
+}  // namespace meridian::faults

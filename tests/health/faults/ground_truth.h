@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "tests/health/faults/schedule.h"
+
+namespace meridian::faults {
+
+// The fleet must leave kFailed and keep kGood. For kDegraded, either is right.
+enum class Quality : std::uint8_t { kGood, kDegraded, kFailed };
+
+struct Service {
+  Site site = Site::kShop;
+  Family family = Family::kIpv4;
+  std::uint16_t port = kHttpsPort;
+};
+
+// Answers what works at one time. It reads only the schedule, and uses no code of the product.
+class GroundTruth {
+ public:
+  GroundTruth(const Schedule& schedule, std::int64_t at_ms)
+      : schedule_(schedule), fleet_(schedule.fleet), at_ms_(at_ms) {}
+
+  const Topology& fleet() const { return fleet_; }
+  ProgramState state_of(HostId host) const { return schedule_.state_of(host, at_ms_); }
+  // Returns the sum of the effects on a request and its response.
+  Impairment round_trip(const Flow& flow, std::size_t response_bytes = kFullPacketBytes,
+                        std::size_t request_bytes = kSmallPacketBytes) const;
+  // Grades a small request with a large response.
+  Quality exchange(const Flow& flow) const;
+  // Returns true if a small request can get a small response, perhaps after retries.
+  bool connects(const Flow& flow) const;
+  bool has_site(HostId edge, Site site) const;
+  // Grades a cache miss. An edge that cannot connect to the origin uses a relay in another region.
+  Quality origin_fetch(HostId edge) const;
+  Quality request(HostId from, HostId edge, const Service& service) const;
+  // Returns true if the node is in a majority of etcd servers, which run beside the control nodes.
+  bool has_quorum(HostId node) const;
+
+ private:
+  const Schedule& schedule_;
+  const Topology& fleet_;
+  const std::int64_t at_ms_;
+};
+
+}  // namespace meridian::faults

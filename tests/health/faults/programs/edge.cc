@@ -1,0 +1,168 @@
+#include <algorithm>
+
+#include "config/fleet/origin_addresses.h"
+#include "edge/health/origin_reachability.h"
+#include "lib/probe/observed_host.h"
+#include "lib/probe/observer_thread.h"
+#include "tests/health/faults/programs/fleet_document.h"
+#include "tests/health/faults/programs/program.h"
+
+namespace meridian::faults {
+namespace {
+
+// An edge with the real observer. Its responses, its traffic and the delivery of its reports are modelled.
+class Edge final : public Program {
+ public:
+  Edge(Environment& environment, HostId host, sim::Machine& machine) : Program(environment, host, machine) {
+    for (const HostId node : fleet_.control_nodes) links_.push_back({.flow = {host, node, kControlPort}});
+    network_.listener(host).respond = [this](const Flow&, std::string_view request) {
+      return respond(request);
+    };
+    tick_.arm(machine.dice().between(1, kReportIntervalMs));
+    const ProgramState state = network_.truth().state_of(host);
+    if (state == ProgramState::kUnconfigured) return;
+    document_ = &fleet_document(environment.schedule, state == ProgramState::kOutdated);
+    const control::HealthProbeSettings& probes = document_->probes;
+    observer_.configure(
+        probe::ObserverThread::Settings{probes.rules, config::origin_address_rules(machine.ip(), {}),
+                                        probes.region_addresses, probes.region_host_names, probes.sites});
+  }
+
+  void on_faults_changed() override {
+    if (std::exchange(known_edges_, environment_.joined) == environment_.joined) return;
+    std::vector<probe::ObservedEdge> edges;
+    for (const HostId edge : fleet_.edges) {
+      if (known_edges_[edge])
+        edges.push_back(
+            {fleet_.hosts[edge].name, fleet_.place_name(fleet_.place_of(edge)), edge_urls(fleet_, edge)});
+    }
+    observer_.set_edges(std::move(edges));
+  }
+
+ private:
+  static constexpr std::int64_t kReportIntervalMs = 1000, kReportTimeoutMs = 5000;
+  static constexpr std::size_t kReportBytes = 1400, kReceiptBytes = 200;
+
+  // The connection to a control node, which carries one report at a time.
+  struct ControlLink {
+    Flow flow;
+    std::int64_t busy_until_ms = 0;
+    bool will_succeed = false, has_succeeded = false;
+  };
+
+  std::string respond(std::string_view request) const {
+    const auto response = [](const std::string& status, const std::string& fields) {
+      return "HTTP/1.1 " + status + "\r\nContent-Length: 17\r\n" + fields + "\r\nthis edge serves\n";
+    };
+    if (request.find(probe::kHealthProbeHost) != std::string_view::npos)
+      return response("200 OK", condition_.failing_sites.empty()
+                                    ? ""
+                                    : "Meridian-Condition: " + serialize(condition_) + "\r\n");
+    const Site site = request.find("news.test") == std::string_view::npos ? Site::kShop : Site::kNews;
+    if (!network_.truth().has_site(host_, site)) return response("421 Misdirected Request", "");
+    return response(network_.truth().origin_fetch(host_) == Quality::kFailed ? "502 Bad Gateway" : "200 OK",
+                    "Cache-Status: meridian; fwd=uri-miss\r\n");
+  }
+
+  // Counts one second of requests from the clients that have this edge's address.
+  void serve_clients() {
+    const GroundTruth truth = network_.truth();
+    bool has_clients = false;
+    for (const Family family : fleet_.families) {
+      for (const std::uint16_t port : fleet_.ports)
+        has_clients = has_clients || truth.connects({fleet_.clients, host_, port, family});
+    }
+    condition_.failing_sites.clear();
+    if (!has_clients || document_ == nullptr || environment_.cached_until_ms[host_] < network_.now_ms())
+      return;
+    const bool fails = truth.origin_fetch(host_) == Quality::kFailed;
+    ++(fails || !truth.connects({host_, fleet_.origin, kOriginPort}) ? origin_failures_ : origin_answers_);
+    if (!fails) return;
+    for (const auto& site : *document_->probes.sites)
+      condition_.failing_sites.push_back(site.host_hashes.front());
+  }
+
+  void tick() {
+    tick_.arm(kReportIntervalMs);
+    serve_clients();
+    send_reports();
+  }
+
+  wire::EdgeStatusReport build_report() {
+    wire::EdgeStatusReport report;
+    report.edge = machine_.name();
+    report.region = machine_.region();
+    report.started_ms = started_ms_;
+    const auto statuses = observer_.region_statuses();
+    if (!statuses) return report;
+    wire::ObserverHealthReport& view = report.health_view.emplace();
+    view.regions = probe::extract_observations(*statuses);
+    view.reaches_origin =
+        origins_.sample_and_check_reachable(network_.now_ms(), origin_answers_, origin_failures_);
+    view.next_report_within_ms = kReportIntervalMs;
+    for (const ControlLink& link : links_) view.nodes += link.has_succeeded ? 1 : 0;
+    if (is_tracing()) trace_view(view);
+    return report;
+  }
+
+  void trace_view(const wire::ObserverHealthReport& view) {
+    std::string text;
+    wire::JsonWriter writer(text);
+    write(view, writer);
+    if (std::exchange(traced_view_, text) != text) trace("reports " + text);
+  }
+
+  void send_reports() {
+    for (ControlLink& link : links_) {
+      if (link.busy_until_ms <= network_.now_ms()) link.has_succeeded = link.will_succeed;
+    }
+    const auto report = std::make_shared<const wire::EdgeStatusReport>(build_report());
+    for (ControlLink& link : links_) {
+      if (link.busy_until_ms <= network_.now_ms()) send_report(link, report);
+    }
+  }
+
+  void send_report(ControlLink& link, const std::shared_ptr<const wire::EdgeStatusReport>& report) {
+    const Flow& flow = link.flow;
+    link.will_succeed = false;
+    if (!has_process(network_.truth().state_of(flow.server)) || network_.truth().round_trip(flow).rejects)
+      return;
+    TransportModel& transport = network_.transport();
+    std::int64_t at_ms = network_.now_ms();
+    link.busy_until_ms = at_ms + kReportTimeoutMs;
+    if (!link.has_succeeded) at_ms = transport.tls_handshake(flow, transport.tcp_handshake(flow, at_ms));
+    at_ms = transport.send_stream(flow, Sender::kClient, kReportBytes, at_ms);
+    if (at_ms > link.busy_until_ms || !responds(environment_.schedule.state_of(flow.server, at_ms))) return;
+    network_.run_at(at_ms, [&receive = environment_.report_receivers[flow.server], report] {
+      if (receive) receive(*report);
+    });
+    at_ms = transport.send_stream(flow, Sender::kServer, kReceiptBytes, at_ms);
+    link.will_succeed = at_ms <= link.busy_until_ms;
+    link.busy_until_ms = std::min(link.busy_until_ms, at_ms);
+  }
+
+  const std::int64_t started_ms_ = machine_.clock().wall_ms();
+  const FleetDocument* document_ = nullptr;
+  HostSet known_edges_;
+  std::vector<ControlLink> links_;
+  wire::EdgeHealthHeader condition_;
+  edge::OriginReachability origins_;
+  std::uint64_t origin_answers_ = 0, origin_failures_ = 0;
+  std::string traced_view_;
+  Timer tick_{*loop_, [this] { tick(); }};
+  Timer report_soon_{*loop_, [this] { send_reports(); }};
+  probe::ObserverThread observer_{{.program = "meridian-edge",
+                                   .self = machine_.name(),
+                                   .lost_requests = nullptr,
+                                   .changed = [this] { report_soon_.arm(10); },
+                                   .logger = logger(),
+                                   .loop = &*loop_}};
+};
+
+}  // namespace
+
+std::unique_ptr<Program> start_edge(Environment& environment, HostId host, sim::Machine& machine) {
+  return std::make_unique<Edge>(environment, host, machine);
+}
+
+}  // namespace meridian::faults

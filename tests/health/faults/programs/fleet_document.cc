@@ -1,0 +1,112 @@
+#include "tests/health/faults/programs/fleet_document.h"
+
+#include <array>
+#include <map>
+
+#include "control-plane/steering/fleet/fleet_snapshot.h"
+#include "lib/base/check.h"
+#include "lib/geo/location_table.h"
+
+namespace meridian::faults {
+namespace {
+
+constexpr std::array<const char*, kMaxRegions> kCountries = {"DE", "US", "SG", "BR", "ZA"};
+
+SocketAddress client_address(std::size_t home) {
+  return *SocketAddress::from_ip("198.18." + std::to_string(home) + ".1", 0);
+}
+
+std::string document_text(const Schedule& schedule, bool is_outdated) {
+  const Topology& fleet = schedule.fleet;
+  std::string text = "health: {}\nregions:\n";
+  for (std::size_t region = 0; region < fleet.regions; ++region) {
+    text += "  - name: " + fleet.place_name(region) + "\n    country: " + kCountries[region] +
+            "\n    addresses:\n";
+    for (const HostId edge : fleet.edges) {
+      if (fleet.place_of(edge) != region) continue;
+      for (const Family family : fleet.families) text += "      - '" + fleet.ip_of(edge, family) + "'\n";
+    }
+  }
+  // A return takes eleven TTLs, so a short one saves most of the run.
+  text += schedule.heals ? "steering:\n  ttl: 1s\n" : "steering:\n";
+  text += "  zone: cdn.test\n  name_servers:\n";
+  for (const HostId server : fleet.name_servers)
+    text += "    - { name: ns" + std::to_string(server) + ".cdn.test, addresses: [" + fleet.ip_of(server) +
+            "] }\n";
+  text += "sites:\n";
+  for (const Site site : {Site::kShop, Site::kNews}) {
+    if (site == Site::kNews && is_outdated) continue;
+    text += "  - { name: " + name_of(site) + ", hosts: [" + name_of(site) +
+            ".test], origins: [ { url: 'http://" + fleet.ip_of(fleet.origin) + ":" +
+            std::to_string(kOriginPort) + "' } ] }\n";
+  }
+  return text;
+}
+
+HostSet look_up(const name_server::Zone& zone, const Answer& query) {
+  const dns::DomainName name = *dns::DomainName::parse(name_of(query.site) + ".cdn.test");
+  const name_server::Zone::Entry* const entry = zone.find_exact_name(name.wire_format());
+  if (entry == nullptr || entry->steered == nullptr) return {};
+  const auto& steered = query.family == Family::kIpv4 ? entry->steered->v4 : entry->steered->v6;
+  const auto client = dns::IpBytes::from_sockaddr(client_address(query.home).as_sockaddr());
+  const std::size_t index = steered.clients->find_answer_index(client).answer;
+  if (index >= steered.answers.size()) return {};
+  const std::string& records = steered.answers[index].records;
+  const std::size_t record_bytes = query.family == Family::kIpv4 ? 16 : 28;
+  HostSet edges;
+  for (std::size_t end = record_bytes; end <= records.size(); end += record_bytes)
+    edges.set(static_cast<HostId>(records[end - 1]) - 1);
+  return edges;
+}
+
+}  // namespace
+
+const FleetDocument& fleet_document(const Schedule& schedule, bool is_outdated) {
+  static std::map<std::string, FleetDocument> documents;
+  const auto [found, is_new] = documents.try_emplace(document_text(schedule, is_outdated));
+  FleetDocument& document = found->second;
+  if (!is_new) return document;
+  document.text = found->first;
+  document.zone = std::make_shared<const config::FleetZoneConfig>(
+      config::parse_fleet_zone_config(document.text, "fleet.yaml").value());
+  document.steering = std::make_shared<const control::steering::SteeringSnapshot>(
+      control::steering::make_steering_snapshot(document.zone->fleet));
+  document.probes = control::extract_health_probe_settings(document.zone->fleet).value();
+  return document;
+}
+
+std::vector<std::string> edge_urls(const Topology& fleet, HostId edge) {
+  std::vector<std::string> urls;
+  urls.reserve(fleet.ports.size());
+  for (const std::uint16_t port : fleet.ports)
+    urls.push_back((port == kHttpsPort ? "https://" : "http://") + fleet.ip_of(edge) + ":" +
+                   std::to_string(port));
+  return urls;
+}
+
+const std::shared_ptr<const geo::GeoLocator>& client_locations() {
+  static const auto locator = [] {
+    std::vector<geo::NetworkLocation> networks;
+    for (std::size_t home = 0; home < kMaxRegions; ++home) {
+      geo::GeoLocation location;
+      location.country = geo::Country::parse(kCountries[home]);
+      networks.push_back({Cidr::from_address_and_prefix(client_address(home), 24), location});
+    }
+    return std::make_shared<const geo::GeoLocator>(
+        std::vector<std::shared_ptr<const geo::LocationTable>>{geo::build_location_table(networks)});
+  }();
+  return locator;
+}
+
+std::vector<Answer> look_up_all_clients(const name_server::Zone& zone, const Topology& fleet) {
+  std::vector<Answer> answers;
+  for (std::size_t home = 0; home < fleet.regions; ++home) {
+    for (const Family family : fleet.families) {
+      for (const Site site : {Site::kShop, Site::kNews}) answers.push_back({home, site, family, {}});
+    }
+  }
+  for (Answer& answer : answers) answer.edges = look_up(zone, answer);
+  return answers;
+}
+
+}  // namespace meridian::faults

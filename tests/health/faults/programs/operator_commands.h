@@ -1,0 +1,12 @@
+#pragma once
+
+#include "tests/health/faults/programs/program.h"
+
+// Writes the log entries that an operator's commands result in.
+namespace meridian::faults {
+
+void initialize_fleet(Environment& environment);
+void join_edge(Environment& environment, HostId edge);
+void restore_backup(Environment& environment, const sim::Etcd::Contents& backup);
+
+}  // namespace meridian::faults

@@ -1,0 +1,191 @@
+#include "tests/health/faults/schedule.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace meridian::faults {
+namespace {
+
+using NamedHosts = std::pair<std::string, HostSet>;
+
+std::int64_t draw_time_ms(sim::Dice& dice, std::int64_t least_ms, std::int64_t most_ms) {
+  return dice.between(least_ms / kScheduleStepMs, most_ms / kScheduleStepMs) * kScheduleStepMs;
+}
+
+// Returns a place, the edges of a region, or one machine.
+NamedHosts draw_location(const Topology& fleet, sim::Dice& dice) {
+  const HostId host = dice.percent(50) ? pick(dice, fleet.edges) : dice.below(fleet.clients);
+  const std::size_t place = fleet.place_of(host);
+  if (dice.percent(50)) return {fleet.place_name(place), fleet.hosts_in(place)};
+  if (fleet.hosts[host].role == Role::kEdge && dice.percent(50))
+    return {fleet.place_name(place) + " at=edges", fleet.hosts_in(place) & fleet.hosts_with(Role::kEdge)};
+  return {fleet.hosts[host].name, HostSet().set(host)};
+}
+
+NamedHosts draw_other_side(const Topology& fleet, sim::Dice& dice) {
+  HostSet regions;
+  for (std::size_t region = 0; region < fleet.regions; ++region) regions |= fleet.hosts_in(region);
+  const std::size_t place = fleet.place_of(dice.below(fleet.clients));
+  return pick<NamedHosts>(dice, {{"clients", fleet.hosts_with(Role::kClients)},
+                                 {"regions", regions},
+                                 {"origins", fleet.hosts_with(Role::kOrigin)},
+                                 {"control", fleet.hosts_with(Role::kControl)},
+                                 {"name-servers", fleet.hosts_with(Role::kNameServer)},
+                                 {fleet.place_name(place), fleet.hosts_in(place)}});
+}
+
+void draw_effect(sim::Dice& dice, NetworkFault& fault) {
+  const std::uint64_t kind = dice.below(100);
+  const int loss_percent = kind < 60 ? 100 : kind < 88 ? pick<int>(dice, {1, 10, 30, 30, 50, 80}) : 0;
+  fault.effect.loss = loss_percent / 100.0;
+  fault.text += " loss=" + std::to_string(loss_percent) + "%";
+  if (kind >= 84) {
+    fault.effect.delay_ms = pick<std::int64_t>(dice, {20, 300, 800, 2500});
+    fault.text += " delay=" + std::to_string(fault.effect.delay_ms) + "ms";
+  }
+  fault.effect.rejects = kind < 12 && fault.larger_than_bytes == 0;
+  if (fault.effect.rejects) fault.text += " reject";
+}
+
+NetworkFault draw_network_fault(const Topology& fleet, sim::Dice& dice) {
+  NetworkFault fault;
+  std::tie(fault.text, fault.where) = draw_location(fleet, dice);
+  fault.towards = ~fault.where;
+  if (const auto [name, hosts] = draw_other_side(fleet, dice);
+      dice.percent(35) && (hosts & fault.towards).any()) {
+    fault.towards &= hosts;
+    fault.text += " towards=" + name;
+  }
+  if (dice.percent(40)) {
+    (dice.one_in(2) ? fault.hits_inbound : fault.hits_outbound) = false;
+    fault.text += fault.hits_inbound ? " direction=in" : " direction=out";
+  }
+  if (dice.percent(20)) {
+    (dice.one_in(2) ? fault.hits_received : fault.hits_sent) = false;
+    fault.text += fault.hits_received ? " packets=received" : " packets=sent";
+  }
+  if (dice.percent(25)) {
+    fault.port = dice.percent(75) ? pick(dice, fleet.ports)
+                                  : pick<std::uint16_t>(
+                                        dice, {kDnsPort, kOriginPort, kControlPort, kPeerPort, kGossipPort});
+    fault.text += " port=" + std::to_string(*fault.port);
+  } else if (dice.percent(20)) {
+    fault.protocol = dice.percent(70) ? Protocol::kTcp : Protocol::kUdp;
+    fault.text += fault.protocol == Protocol::kTcp ? " protocol=tcp" : " protocol=udp";
+  }
+  if (fleet.families.size() > 1 && dice.percent(60)) {
+    fault.family = pick(dice, fleet.families);
+    fault.text += " family=" + name_of(*fault.family);
+  }
+  if (dice.percent(15)) {
+    fault.larger_than_bytes = pick<std::size_t>(dice, {576, 1280, 1400});
+    fault.text += " larger-than=" + std::to_string(fault.larger_than_bytes);
+  }
+  draw_effect(dice, fault);
+  return fault;
+}
+
+ProgramFault draw_program_fault(const Topology& fleet, sim::Dice& dice) {
+  using enum ProgramState;
+  const HostSet edges = fleet.hosts_with(Role::kEdge), control = fleet.hosts_with(Role::kControl);
+  const HostSet joining = edges | fleet.hosts_with(Role::kNameServer), all = HostSet().set();
+  const auto [state, name, eligible] =
+      pick<std::tuple<ProgramState, std::string, HostSet>>(dice, {{kNeverStarted, "never-started", joining},
+                                                                  {kUnconfigured, "unconfigured", joining},
+                                                                  {kOutdated, "outdated", edges},
+                                                                  {kHung, "hung", all},
+                                                                  {kKilled, "killed", all},
+                                                                  {kRestarting, "restarting", all},
+                                                                  {kRestored, "restored", control}});
+  ProgramFault fault;
+  fault.state = state;
+  if (state == kRestored) fault.where = control;
+  while (fault.where.none()) fault.where = draw_location(fleet, dice).second & eligible;
+  for (HostId host = 0; host < fleet.hosts.size(); ++host) {
+    if (fault.where[host]) fault.text += fleet.hosts[host].name + " ";
+  }
+  fault.text += name;
+  return fault;
+}
+
+}  // namespace
+
+Schedule draw_schedule(std::uint64_t seed) {
+  constexpr std::int64_t kObservedMs = 8000;  // after the last deadline
+  sim::Dice dice(seed, "schedule");
+  Schedule schedule;
+  schedule.fleet = draw_topology(dice);
+  std::int64_t at_ms = Schedule::kWarmMs + draw_time_ms(dice, 250, 1000);
+  for (int left = dice.percent(60) ? 2 : 1; left > 0; --left) {
+    if (dice.percent(65)) {
+      NetworkFault& fault = schedule.network_faults.emplace_back(draw_network_fault(schedule.fleet, dice));
+      fault.start_ms = dice.percent(8) ? 0 : at_ms;
+    } else {
+      ProgramFault& fault = schedule.program_faults.emplace_back(draw_program_fault(schedule.fleet, dice));
+      fault.start_ms = fault.state == ProgramState::kNeverStarted ? 0 : at_ms;
+      if (fault.state >= ProgramState::kRestarting) fault.end_ms = at_ms + draw_time_ms(dice, 500, 8000);
+    }
+    schedule.end_ms = at_ms + kFailoverMs + kObservedMs;
+    at_ms += draw_time_ms(dice, 0, pick<std::int64_t>(dice, {0, 5000, 35'000}));
+  }
+  schedule.heals = dice.percent(25);
+  if (!schedule.heals) return schedule;
+  if (dice.percent(40)) schedule.end_ms -= draw_time_ms(dice, 0, kFailoverMs);
+  for (Fault& fault : schedule.network_faults) fault.end_ms = schedule.end_ms;
+  for (Fault& fault : schedule.program_faults) fault.end_ms = std::min(fault.end_ms, schedule.end_ms);
+  return schedule;
+}
+
+bool NetworkFault::hits(const Flow& flow, Sender sender, std::size_t bytes) const {
+  const bool is_inbound = where[flow.server] && towards[flow.client];
+  const bool is_outbound = where[flow.client] && towards[flow.server];
+  const bool is_received = is_inbound == (sender == Sender::kClient);
+  return ((is_inbound && hits_inbound) || (is_outbound && hits_outbound)) &&
+         (is_received ? hits_received : hits_sent) && bytes > larger_than_bytes &&
+         protocol.value_or(flow.protocol) == flow.protocol && port.value_or(flow.port) == flow.port &&
+         family.value_or(flow.family) == flow.family;
+}
+
+Impairment Schedule::impairment(const Flow& flow, Sender sender, std::size_t bytes,
+                                std::int64_t at_ms) const {
+  Impairment sum;
+  for (const NetworkFault& fault : network_faults) {
+    if (!fault.is_active(at_ms) || !fault.hits(flow, sender, bytes)) continue;
+    sum.loss = 1 - (1 - sum.loss) * (1 - fault.effect.loss);
+    sum.delay_ms += fault.effect.delay_ms;
+    sum.rejects = sum.rejects || fault.effect.rejects;
+  }
+  return sum;
+}
+
+ProgramState Schedule::state_of(HostId host, std::int64_t at_ms) const {
+  ProgramState state = ProgramState::kRunning;
+  for (const ProgramFault& fault : program_faults) {
+    if (!fault.where[host] || !fault.is_active(at_ms)) continue;
+    if (fault.state == ProgramState::kNeverStarted) return fault.state;
+    state = std::max(state, fault.state);
+  }
+  return state;
+}
+
+bool Schedule::changes_at(std::int64_t at_ms) const {
+  const auto changes = [at_ms](const Fault& fault) {
+    return fault.start_ms == at_ms || fault.end_ms == at_ms;
+  };
+  return std::any_of(network_faults.begin(), network_faults.end(), changes) ||
+         std::any_of(program_faults.begin(), program_faults.end(), changes);
+}
+
+std::string Schedule::describe() const {
+  std::string text = fleet.describe();
+  const auto add = [&](const Fault& fault) {
+    text += " | " + std::to_string(fault.start_ms / 1000) + "-";
+    text += (fault.end_ms == kNeverMs ? "" : std::to_string(fault.end_ms / 1000)) + " s: " + fault.text;
+  };
+  std::for_each(network_faults.begin(), network_faults.end(), add);
+  std::for_each(program_faults.begin(), program_faults.end(), add);
+  return text;
+}
+
+}  // namespace meridian::faults

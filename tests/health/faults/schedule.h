@@ -1,0 +1,94 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tests/health/faults/topology.h"
+
+namespace meridian::faults {
+
+inline constexpr std::int64_t kNeverMs = 1'000'000'000;
+// Clients must get a working address this soon. Their cached answers then expire within the TTL.
+inline constexpr std::int64_t kFailoverMs = 30'000;
+inline constexpr std::size_t kSmallPacketBytes = 60, kFullPacketBytes = 1500;
+
+enum class Protocol : std::uint8_t { kTcp, kUdp };
+
+// A connection, or a datagram and its reply.
+struct Flow {
+  HostId client = 0, server = 0;
+  std::uint16_t port = 0;
+  Family family = Family::kIpv4;
+  Protocol protocol = Protocol::kTcp;
+};
+enum class Sender : std::uint8_t { kClient, kServer };
+
+// The effect of faults on one packet.
+struct Impairment {
+  double loss = 0;
+  std::int64_t delay_ms = 0;
+  bool rejects = false;  // the sender gets a reset
+};
+
+struct Fault {
+  std::int64_t start_ms = 0, end_ms = kNeverMs;
+  HostSet where;
+  std::string text;
+  bool is_active(std::int64_t at_ms) const { return start_ms <= at_ms && at_ms < end_ms; }
+};
+
+// Has the dimensions of `meridian drill region --network`.
+struct NetworkFault : Fault {
+  HostSet towards;
+  bool hits_inbound = true, hits_outbound = true;  // by the side that opens the connection
+  bool hits_received = true, hits_sent = true;     // by the direction of the packet
+  std::optional<Protocol> protocol;
+  std::optional<std::uint16_t> port;
+  std::optional<Family> family;
+  std::size_t larger_than_bytes = 0;
+  Impairment effect;
+  bool hits(const Flow& flow, Sender sender, std::size_t bytes) const;
+};
+
+enum class ProgramState : std::uint8_t {
+  kRunning,
+  kUnconfigured,  // runs, but has lost the fleet configuration
+  kOutdated,      // runs the previous version of the configuration
+  kHung,          // the kernel still accepts connections
+  kNeverStarted,
+  kKilled,
+  kRestarting,  // down for some seconds
+  kRestored,    // down for some seconds, after which the log is a backup from before the faults
+};
+inline bool has_process(ProgramState state) { return state <= ProgramState::kHung; }
+inline bool responds(ProgramState state) { return state < ProgramState::kHung; }
+
+struct ProgramFault : Fault {
+  ProgramState state = ProgramState::kKilled;
+};
+
+// A fleet and everything that happens to it.
+struct Schedule {
+  // By this time a fleet has started and collected its first probe results.
+  static constexpr std::int64_t kWarmMs = 14'000;
+
+  Topology fleet;
+  std::vector<NetworkFault> network_faults;
+  std::vector<ProgramFault> program_faults;
+  std::int64_t end_ms = 0;  // when the run ends, or the faults if `heals`
+  bool heals = false;
+
+  Impairment impairment(const Flow& flow, Sender sender, std::size_t bytes, std::int64_t at_ms) const;
+  ProgramState state_of(HostId host, std::int64_t at_ms) const;
+  // Returns true if a fault starts or ends at this time.
+  bool changes_at(std::int64_t at_ms) const;
+  std::string describe() const;
+};
+
+// Faults start and end at multiples of this.
+inline constexpr std::int64_t kScheduleStepMs = 250;
+Schedule draw_schedule(std::uint64_t seed);
+
+}  // namespace meridian::faults
