@@ -150,9 +150,12 @@ Step CacheTransaction::check_freshness() {
   if (stored_.reuse.action == http::CacheReuseDecision::Action::kStaleWhileRevalidate)
     collapser_.refresh_in_background();
   if (stored_.reuse.can_serve_from_cache()) return stored_.delivery_step();
-  if (stored_.reuse.action == http::CacheReuseDecision::Action::kValidate)
+  if (stored_.reuse.action == http::CacheReuseDecision::Action::kValidate) {
+    if (encoding_.is_unusable_peer_variant(*stored_.object))
+      return refetch(outcome_, stats::Refetch::kUnusableCopy);
     return request_state_.is_plain_head_request() && collapser_.may_use_part() ? Step::kPartLookup
                                                                                : Step::kFetch;
+  }
   return rejection_.reject(504, {ErrorCode::kNotFound, ErrorSource::kClient, false,
                                  "the stored response is stale, and the request said only-if-cached"});
 }

@@ -6,6 +6,7 @@
 #include "edge/encodings/variant_encoder.h"
 #include "edge/request/refetch.h"
 #include "edge/request/response/coding_policy.h"
+#include "edge/store/stored_fields.h"
 #include "edge/store/stored_object.h"
 #include "lib/base/check.h"
 #include "lib/coding/cross_site.h"
@@ -106,7 +107,8 @@ Step EncodingSelector::negotiate_coding_and_send() {
   accepted_ = {};
   head_.parse(source_.block);
   if (head_.fields().has(http::FieldId::kContentEncoding)) {
-    if (is_unusable_peer_variant()) return refetch(outcome_, stats::Refetch::kUnusableCopy);
+    if (object_ && is_unusable_peer_variant(*object_))
+      return refetch(outcome_, stats::Refetch::kUnusableCopy);
     if (const std::optional<Step> next = try_send_decompressed()) return *next;
   }
   // Compress for clients and for peer requests with role kPeer. Peer requests with other roles get the
@@ -129,12 +131,9 @@ Step EncodingSelector::negotiate_coding_and_send() {
   return await_body();
 }
 
-// Returns true for a hot copy that its owner has compressed, if the client's range counts the origin's bytes.
-bool EncodingSelector::is_unusable_peer_variant() const {
-  return request_state_.intent().wants_origin_bytes() && object_ && object_->is_peer_replica() &&
-         representation::Representation(source_.status, head_.fields(), source_.length,
-                                        source_.response_time_s)
-             .is_coded_by_edge;
+bool EncodingSelector::is_unusable_peer_variant(const Object& object) const {
+  return object.is_peer_replica() && request_state_.intent().wants_origin_bytes() &&
+         StoredFields(object, {}).representation().is_coded_by_edge;
 }
 
 // Decompresses the origin's coding if the client does not accept it. Returns nullopt if the body is sent in

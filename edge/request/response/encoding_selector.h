@@ -33,6 +33,9 @@ class EncodingSelector {
   Step set_fetched_response_to_encode(const ResponseSender::Head& head);
   // Selects the coding and sends the response, or waits for the body or the variant (Step::kEncode).
   Step run_encode_step();
+  // Returns true for a hot copy that its owner has compressed, if the client's range counts the origin's
+  // bytes.
+  bool is_unusable_peer_variant(const Object& object) const;
   void reset() {
     if (phase_ != Phase::kIdle) release_response();
   }
@@ -52,7 +55,6 @@ class EncodingSelector {
   Step negotiate_coding_and_send();
   std::optional<Step> try_send_decompressed();
   void plan_variant_header_changes();
-  bool is_unusable_peer_variant() const;
   bool matches_if_none_match();
   coding::Coding choose_coding();
   Step await_body();
