@@ -26,9 +26,11 @@ class File:
     status: int = 200
     cache_control: str = "max-age=3600"
     delay_s: float = 0.2
-    has_tag: bool = True
+    tag: str = TAG  # empty for none
     has_ranges: bool = True
     gzips: bool = False  # as nginx does: with a weak tag, and without ranges
+    brotli: bytes = b""  # the body for clients that accept `br`
+    is_for_one_use: bool = False  # The file is deleted once a response has held all of it.
 
 
 @dataclasses.dataclass
@@ -65,6 +67,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         with self.server.serving(self.path) as (file, load):
             time.sleep(file.delay_s)
             status, fields, body = self.response_for(file)
+            if file.is_for_one_use and self.command == "GET" and len(body) == file.size:
+                self.server.publish(self.path, File(status=410, size=0))
             self.send_response(status)
             for name, value in fields.items():
                 self.send_header(name, value)
@@ -80,16 +84,21 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def response_for(self, file: File) -> tuple[int, dict[str, str], bytes]:
         asked, status, body = self.headers, file.status, content(file.size)
         fields = {"Cache-Control": file.cache_control, "Last-Modified": MODIFIED}
-        if file.has_tag:
-            fields["ETag"] = TAG
+        if file.tag:
+            fields["ETag"] = file.tag
         if file.gzips:
             fields["Vary"] = "Accept-Encoding"
-        if TAG in asked["If-None-Match"] if "If-None-Match" in asked else asked["If-Modified-Since"] == MODIFIED:
+        if asked.get("If-Match", file.tag) != file.tag:
+            return 412, {"Content-Length": "0"}, b""
+        if file.tag in asked["If-None-Match"] if "If-None-Match" in asked else asked["If-Modified-Since"] == MODIFIED:
             return 304, fields, b""
         fields["Content-Type"] = "video/mp4" if file.name.endswith(".mp4") else "text/html"
-        if file.gzips and "gzip" in asked.get("Accept-Encoding", ""):
+        if file.brotli and "br" in asked.get("Accept-Encoding", ""):
+            body = file.brotli
+            fields |= {"Content-Encoding": "br", "ETag": "W/" + file.tag}
+        elif file.gzips and "gzip" in asked.get("Accept-Encoding", ""):
             body = gzip.compress(body, 1, mtime=0)
-            fields |= {"Content-Encoding": "gzip", "ETag": "W/" + TAG}
+            fields |= {"Content-Encoding": "gzip", "ETag": "W/" + file.tag}
         elif file.has_ranges:
             fields["Accept-Ranges"] = "bytes"
             if "Range" in asked:

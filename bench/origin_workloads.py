@@ -61,7 +61,7 @@ WORKLOADS = {
     "early-aborts": Workload(File(delay_s=1), [[Visit(leaves="before the head")]] * 9 + [[GET]]),
     "medium-aborts": Workload(MEDIUM, [[Visit(leaves="after the head", pause_s=0.1)]] * 9 + [[GET]]),
     "expiry": after_expiry(SMALL, GET),
-    "expiry-date": after_expiry(File(has_tag=False), GET),
+    "expiry-date": after_expiry(File(tag=""), GET),
     "expiry-gzip": after_expiry(File(gzips=True), GZIP),
     "expiry-head": after_expiry(SMALL, HEAD),
     "expiry-range": after_expiry(SMALL, ranges(1, 0, 1000)[0]),

@@ -23,16 +23,18 @@ ALLOWED = [
     Difference("the app would refuse", lambda case: case.narrow == "unmarked" and case.login == "cookie" and case.route in ("next", "mirror")
                and case.wide in ("year", "s-maxage", "stale"),
                "A 404 without cache fields for a request with cookies looks like a file server's, so an explicitly public fallback is shared."),
+    Difference("unexpected status 410", lambda case: "esi" in case.feature and case.extension == "html"
+               and case.suite == "one-time-links" and case.first != "head",
+               "A range of a template would expose its tags, so ESI fetches the whole page, even if that page is for one use."),
 ]
 
-# These break a rule. The report counts them as skipped, not as passed, and any higher count fails.
+# These miss rule 3, because saving the request would change another client's answer: see `bench/origin_load --conflicts`.
+# The report counts them as skipped, not as passed, and any higher count fails.
 KNOWN_MISSES = [
     Difference("requested 2 times", lambda case: case.workload in ("head-then-get", "other-ranges", "suffixes", "range-then-get"),
-               "The first HEAD or range of a file is passed on, because the file may be large. nginx and Varnish fetch all of it."),
-    Difference("requested [23] times", needs_whole_body,
+               "The first HEAD or range of a file is passed on, because the file may be large or for one use. nginx and Varnish fetch all of it."),
+    Difference("requested [23] times|three visits cost 4 requests", needs_whole_body,
                "If ESI or decompression needs the whole body, a GET follows the first HEAD or range, and may overlap another client's fetch."),
-    Difference("three visits cost 4 requests", lambda case: case.workload == "same-range" and "compress" in case.feature and case.topology != "alone",
-               "An edge revalidates its copy of the owner's compressed variant before it asks the owner for a plain range."),
     Difference("requested [2-4] times", lambda case: case.workload == "codings" and STYLES[case.style].codes == "negotiated",
                "An origin that negotiates is asked once for each set of codings. Varnish asks only for gzip."),
 ]

@@ -6,7 +6,7 @@ from combinations import Suite
 from contents import decode
 from edges import FEATURES, ONE_CACHE
 from file_server import COMMON_STYLES, TYPES, VALIDATORS, File
-from messages import Fields, Request
+from messages import Fields, Request, Response
 from routes import FILE_ROUTES
 from trial import ACCEPTS, FIRST, SECOND, require, require_content, require_success
 
@@ -61,6 +61,19 @@ async def personal_files(trial):
     await asyncio.gather(*map(visit, files))
 
 
+async def one_time_link(trial):
+    """The app deletes the file once it has sent all of it. A link checker or a player looks at it first."""
+    def respond(request):
+        is_deleted = any(earlier.method == "GET" and len(sent.body) == len(trial.file.content()) for earlier, sent in trial.fetches)
+        return Response(410, {}) if is_deleted else trial.file(request)
+
+    trial.target = respond
+    fields, method = LOOKS[trial.case.first]
+    require_success(await trial.send(FIRST, fields, method), (200, 206))
+    require_content(await trial.send(SECOND), [trial.file.content()])
+
+
+LOOKS = {"head": ({}, "HEAD"), "range": ({"range": "bytes=0-1"}, "GET"), "tail": ({"range": "bytes=-22"}, "GET")}
 SURROUNDINGS = {"feature": FEATURES, "topology": ONE_CACHE, "accept": ACCEPTS, "style": COMMON_STYLES, "extension": TYPES}
 READS = ["get", "head", "range", "tail"]
 SUITES = [
@@ -68,4 +81,6 @@ SUITES = [
           SURROUNDINGS | {"validator": VALIDATORS}, share=400),
     Suite("users", personal_files, {"policy": PERSONAL, "first": READS, "second": READS, "size": ["small", "sliced"], "route": FILE_ROUTES},
           SURROUNDINGS | {"validator": ["date", "none"]}, share=120),
+    Suite("one-time-links", one_time_link, {"first": LOOKS, "feature": FEATURES, "topology": ONE_CACHE, "extension": TYPES, "lifetime": ["no-store"]},
+          {"accept": ACCEPTS, "validator": VALIDATORS, "route": ["direct", *FILE_ROUTES], "style": ["plain"]}, share=60),
 ]
