@@ -5,13 +5,13 @@ meridian_module(meridian_rollout UNIT control DIR rollout LINK meridian_wire)
 meridian_module(meridian_verdicts UNIT steering DIR health LINK meridian_wire)
 meridian_module(meridian_observer UNIT steering DIR observer
   LINK meridian_verdicts meridian_probe meridian_config)
-meridian_module(meridian_steering UNIT steering DIR steering EXCEPT fleet LINK meridian_steering_map)
+meridian_module(meridian_steering UNIT steering DIR steering EXCEPT fleet LINK meridian_steering_map meridian_health)
 meridian_module(meridian_steering_fleet UNIT steering DIR steering/fleet
   LINK meridian_steering meridian_config)
 meridian_module(meridian_cluster UNIT control DIR cluster LINK meridian_control_log meridian_net)
 meridian_module(meridian_leader UNIT control DIR leader
   LINK meridian_cluster meridian_acme meridian_rollout meridian_verdicts meridian_health meridian_steering)
-meridian_module(meridian_problems UNIT control DIR problems LINK meridian_cluster)
+meridian_module(meridian_problems UNIT control DIR problems LINK meridian_cluster meridian_health)
 meridian_module(meridian_control_api UNIT control DIR api
   LINK meridian_leader meridian_problems meridian_live meridian_config meridian_stats meridian_http)
 meridian_module(meridian_control UNIT control DIR . EXCEPT *

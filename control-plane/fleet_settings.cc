@@ -26,6 +26,13 @@ void add_settings_for_problems(const config::FleetConfig& fleet, FleetSettings& 
     for (const config::OriginConfig& origin : site.origins) urls.push_back(origin.url);
   }
   to.origins = std::make_shared<const OriginsBySite>(std::move(origins));
+  if (!to.health) return;
+  to.probed.sites = to.health->sites;
+  for (const config::FleetRegionConfig& region : fleet.regions)
+    to.probed.addresses[region.name] = region.host_names;
+  for (const auto& [region, addresses] : to.health->region_addresses) {
+    for (const SocketAddress& address : addresses) to.probed.addresses[region].push_back(address.ip());
+  }
 }
 
 std::vector<std::string> served_zone_names(const config::SteeringConfig& steering) {
@@ -54,7 +61,7 @@ Result<FleetSettings> parse_fleet_settings(const std::string& document) {
   }
   add_settings_for_problems(*fleet, settings);
   settings.has_zone = fleet->steering && !fleet->steering->zone.empty();
-  settings.admission.has_acme = fleet->acme.has_value();
+  settings.admission.has_certificates = fleet->acme || !fleet->certificates.empty();
   for (const config::FleetRegionConfig& region : fleet->regions)
     settings.admission.region_addresses[region.name] = region.addresses;
   if (fleet->acme) {

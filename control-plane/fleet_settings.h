@@ -9,6 +9,7 @@
 #include "control-plane/api/edges/admission_policy.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/observer/health_probe_settings.h"
+#include "control-plane/problems/address_problems.h"
 #include "control-plane/problems/name_server_roster.h"
 #include "control-plane/problems/symptom_folder.h"
 #include "control-plane/steering/snapshot.h"
@@ -28,6 +29,7 @@ struct FleetSettings {
   std::vector<SocketAddress> name_servers;         // the addresses in `steering.name_servers`
   std::vector<DeclaredNameServer> declared_name_servers;
   std::shared_ptr<const OriginsBySite> origins;
+  ProbedFleet probed;
   bool has_zone = false;
   AdmissionSettings admission;
 };

@@ -196,6 +196,7 @@ void ControlNodeProcess::create_components() {
     observers_->set_allowed_name_servers(settings.name_servers);
     problems_->name_servers().set_declared(settings.declared_name_servers, loop_->now_ms());
     problems_->set_origins(settings.origins);
+    problems_->set_probed_fleet(settings.probed);
     maps_->set_fleet_inputs({settings.version, settings.steering, settings.health.has_value()});
     certificates_->set_acme_settings(settings.acme);
     joins_->set_settings(settings.admission);

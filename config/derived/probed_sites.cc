@@ -34,6 +34,11 @@ std::vector<std::string> serving_regions(const SiteConfig& site, const FleetConf
   return names;
 }
 
+std::string host_pattern_text(const HostPattern& host) {
+  if (host.kind == HostPattern::Kind::kAny) return "*";
+  return host.kind == HostPattern::Kind::kWildcard ? "*." + host.name : host.name;
+}
+
 std::uint64_t site_host_hash(const HostPattern& host) {
   return hash_bytes(host.name, static_cast<std::uint64_t>(host.kind));
 }
@@ -44,7 +49,15 @@ std::shared_ptr<const std::vector<health::SiteProbeSettings>> build_probed_sites
     health::SiteProbeSettings probed{site.name, probed_host(site), "/", serving_regions(site, fleet), {}};
     if (probed.host.empty()) continue;
     if (site.health_check && site.health_check->path.starts_with('/')) probed.path = site.health_check->path;
-    for (const HostPattern& host : site.hosts) probed.host_hashes.push_back(site_host_hash(host));
+    if (site.outside_check.enabled && !site.outside_check.path.empty()) {
+      probed.path = site.outside_check.path;
+      probed.must_path_succeed = true;
+    }
+    if (!site.outside_check.host.empty()) probed.host = site.outside_check.host;
+    for (const HostPattern& host : site.hosts) {
+      probed.host_hashes.push_back(site_host_hash(host));
+      probed.patterns.push_back(host_pattern_text(host));
+    }
     sites.push_back(std::move(probed));
   }
   return std::make_shared<const std::vector<health::SiteProbeSettings>>(std::move(sites));

@@ -10,6 +10,9 @@
 
 namespace meridian::config {
 
+// Returns the pattern as it is written in `hosts`.
+std::string host_pattern_text(const HostPattern& host);
+
 // Returns a hash that identifies a site by one of its hosts. Anybody can probe an edge, so probe responses
 // list these hashes instead of host names.
 std::uint64_t site_host_hash(const HostPattern& host);

@@ -87,7 +87,8 @@ std::size_t GeoDnsAnswerBuilder::add_region_specific_answers(const config::SiteC
   const auto pinned = [&](int family) {
     AddressFamilyAnswers made{single_answer_router_, kFirstRegion, {}};
     if (filter_by_family((*found)->addresses, family).empty()) return made;
-    std::vector<SocketAddress> usable = usable_addresses(**found, family, kind.site);
+    std::vector<SocketAddress> usable =
+        usable_addresses(**found, family, kind.site, tolerated_rank(kind, family));
     if (usable.empty()) return build_address_family_answers(kind, family);
     made.answers.resize(kFirstRegion);
     made.answers.push_back(build_answer(std::move(usable), {}));
@@ -97,19 +98,29 @@ std::size_t GeoDnsAnswerBuilder::add_region_specific_answers(const config::SiteC
   return known->second;
 }
 
+// Returns the worst rank that gets clients. If no allowed, live region has a serving address, that is the
+// best rank that one has.
+health::ServiceRank GeoDnsAnswerBuilder::tolerated_rank(const AnswerKey& kind, int family) const {
+  health::ServiceRank best = health::ServiceRank::kDead;
+  for (const Region* region : regions_) {
+    if (is_region_allowed(kind, *region) && region->health != wire::RegionHealthState::kDead)
+      best = std::min(best, control::steering::best_address_rank(*region, family, kind.site));
+  }
+  return std::max(best, health::ServiceRank::kDraining);
+}
+
 AddressFamilyAnswers GeoDnsAnswerBuilder::build_address_family_answers(const AnswerKey& kind, int family) {
   AddressFamilyAnswers made;
   made.answers.resize(kFirstRegion);
   Excluded excluded;
   std::vector<bool> may_pin;
-  bool has_family = true, has_alternative = false;
+  bool has_family = true;
+  const health::ServiceRank tolerated = tolerated_rank(kind, family);
   for (const Region* region : regions_) {
     const bool is_allowed = is_region_allowed(kind, *region);
     const std::vector<SocketAddress> all = filter_by_family(region->addresses, family);
-    const std::vector<SocketAddress> usable = usable_addresses(*region, family, kind.site);
+    const std::vector<SocketAddress> usable = usable_addresses(*region, family, kind.site, tolerated);
     has_family = has_family && (!is_allowed || !all.empty());
-    has_alternative = has_alternative ||
-                      (is_allowed && !usable.empty() && region->health != wire::RegionHealthState::kDead);
     excluded.push_back(usable.empty() && !all.empty());
     may_pin.push_back(is_allowed && !region->draining);
     std::vector<SocketAddress> further;
@@ -122,8 +133,6 @@ AddressFamilyAnswers GeoDnsAnswerBuilder::build_address_family_answers(const Ans
     made.answers.push_back(build_answer(usable.empty() ? all : usable, further));
   }
   if (!has_family) made.answers.clear();
-  // If no allowed, live region has a usable address, exclude no region: rerouting clients would gain nothing.
-  if (!has_alternative) excluded.assign(excluded.size(), false);
   const std::shared_ptr<const steering::SteeringMap> map = map_excluding_regions(excluded);
   std::shared_ptr<const ClientRouter>& router = routers_[{kind.class_id, excluded}];
   if (router == nullptr) router = std::make_shared<const ClientRouter>(areas_, map, kind.class_id, may_pin);

@@ -15,6 +15,7 @@
 #include "control-plane/dns/client_area_index.h"
 #include "control-plane/dns/zone.h"
 #include "control-plane/steering/snapshot.h"
+#include "lib/health/service_rank.h"
 #include "lib/steering/map.h"
 
 namespace meridian::name_server {
@@ -54,6 +55,7 @@ class GeoDnsAnswerBuilder {
   bool is_region_allowed(const AnswerKey& kind, const Region& region) const;
   AddressFamilyAnswers build_address_family_answers(const AnswerKey& kind, int family);
   std::shared_ptr<const steering::SteeringMap> map_excluding_regions(const Excluded& excluded);
+  health::ServiceRank tolerated_rank(const AnswerKey& kind, int family) const;
   const Region* nearest_other_region(const Region& region, const AnswerKey& kind, int family) const;
   dns::EncodedRecordSections build_answer(std::vector<SocketAddress> own,
                                           const std::vector<SocketAddress>& further) const;

@@ -7,6 +7,8 @@
 #include "control-plane/steering/fleet/fleet_snapshot.h"
 #include "control-plane/steering/next_map.h"
 #include "control-plane/steering/region_events.h"
+#include "control-plane/steering/usable_addresses.h"
+#include "lib/base/logger.h"
 
 namespace meridian::name_server {
 namespace {
@@ -111,6 +113,12 @@ void ZoneUpdater::schedule_rebuild() {
 void ZoneUpdater::on_zone_built(BuildResult made) {
   sources_.map = std::move(made.sources.map);
   if (!made.is_settled) step_.arm(kStepMs);
+  if (std::exchange(fails_open_, made.fails_open) != made.fails_open) {
+    process_logger().log(fails_open_ ? LogLevel::kWarning : LogLevel::kInfo,
+                         fails_open_
+                             ? "some sites have no healthy address; answering with those that fail least"
+                             : "all sites have a healthy address again");
+  }
   if (made.zone == nullptr) return;
   narrow_zone_ = made.zone;
   on_zone_(std::move(made.zone));
@@ -158,6 +166,7 @@ ZoneUpdater::BuildResult ZoneUpdater::build_zone(BuildInputs sources, std::int64
   const SteeringMap& map = *made.sources.map;
   made.is_settled =
       made.sources.leaders_map != nullptr || control::steering::has_map_converged(before, map, snapshot);
+  made.fails_open = !control::steering::has_serving_addresses(snapshot);
   if (!made.sources.has_changed && control::steering::have_same_routing(map, before)) return made;
   const config::FleetZoneConfig& zone_config = *made.sources.zone_config;
   made.zone = std::make_shared<const Zone>(

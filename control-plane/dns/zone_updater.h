@@ -69,6 +69,7 @@ class ZoneUpdater {
     BuildInputs sources;
     std::shared_ptr<const Zone> zone;  // nullptr if the zone is unchanged
     bool is_settled = false;           // true if the steering map no longer changes over time
+    bool fails_open = false;           // true if some sites have no healthy address
   };
   static BuildResult build_zone(BuildInputs sources, std::int64_t now_ms);
   void schedule_rebuild();
@@ -78,6 +79,7 @@ class ZoneUpdater {
   EventLoop& loop_;
   const ZoneCallback on_zone_;
   BuildInputs sources_;
+  bool fails_open_ = false;
   bool has_begun_ = false;
   bool is_building_ = false;
   bool rebuild_pending_ = false;  // an input changed during the current build, so another build must follow

@@ -240,6 +240,8 @@ void SymptomFolder::fold_symptoms(std::vector<FleetProblem>& problems, const Ori
   pass.fold_by({kEdgesUnreachable, kEdgesLate, kRegionErrors}, {kRegionDead}, region_keys);
   pass.fold_by({kRegionUnreachable}, {kRegionDead, kEdgesUnreachable}, region_keys);
   pass.fold_by({kCheckFailed}, {kRegionDead, kRegionUnreachable}, region_keys);
+  pass.fold_by({kAddressFailing}, {kNoCertificate, kRegionUnreachable, kEdgesUnreachable, kRegionIll},
+               region_keys);
   pass.fold_by({kRegionIll}, {kNoCertificate, kRegionUnreachable, kEdgesUnreachable}, region_keys);
   pass.fold_by({kOriginUnreachable}, {kOriginNotResolved, kOriginCertificateInvalid}, subject_keys);
   pass.fold_by({kOriginCertificateExpiring}, {kOriginCertificateInvalid}, subject_keys);
@@ -251,7 +253,7 @@ void SymptomFolder::fold_symptoms(std::vector<FleetProblem>& problems, const Ori
   const ProblemKinds origin_failures = {kOriginNotResolved, kOriginCertificateInvalid, kOriginUnreachable,
                                         kAppErrors};
   pass.fold_by({kOriginDegraded}, origin_failures, subject_keys);
-  pass.fold_by({kSiteErrors, kCheckFailed, kSiteUncacheable}, origin_failures, site_keys);
+  pass.fold_by({kSiteErrors, kCheckFailed, kSiteUncacheable, kAddressFailing}, origin_failures, site_keys);
   // Errors of an origin reach the clients of every region, also through a shield in another one.
   pass.fold_by({kRegionErrors}, origin_failures, fleet_keys);
   pass.fold_by({kCheckFailed}, {kNoCertificate, kHostNotServed, kSiteErrors}, site_keys);

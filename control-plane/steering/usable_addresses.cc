@@ -4,20 +4,44 @@
 #include <string>
 
 namespace meridian::control::steering {
+namespace {
 
-std::vector<SocketAddress> usable_addresses(const Region& region, int family, std::string_view site) {
-  std::vector<SocketAddress> serving, draining;
+health::ServiceRank rank_by_faults(const Region& region, const SocketAddress& address,
+                                   std::string_view site) {
+  if (region.faults.empty()) return health::ServiceRank::kServing;
+  return health::rank_address(RegionHealthState::kUp, region.faults, address.ip(), site);
+}
+
+}  // namespace
+
+health::ServiceRank best_address_rank(const Region& region, int family, std::string_view site) {
+  health::ServiceRank best = health::ServiceRank::kDead;
   for (const SocketAddress& address : region.addresses) {
-    if (address.family() != family) continue;
-    const std::string ip = region.faults.empty() ? std::string() : address.ip();
-    bool is_draining = false, is_out = false;
-    for (const wire::AddressFault& fault : region.faults) {
-      if (fault.address != ip || (!fault.site.empty() && fault.site != site)) continue;
-      (fault.state == wire::AddressFaultState::kDraining ? is_draining : is_out) = true;
-    }
-    if (!is_out) (is_draining ? draining : serving).push_back(address);
+    if (address.family() == family) best = std::min(best, rank_by_faults(region, address, site));
   }
-  return serving.empty() ? draining : serving;
+  return best;
+}
+
+std::vector<SocketAddress> usable_addresses(const Region& region, int family, std::string_view site,
+                                            health::ServiceRank tolerated) {
+  const health::ServiceRank wanted = std::min(best_address_rank(region, family, site), tolerated);
+  std::vector<SocketAddress> usable;
+  for (const SocketAddress& address : region.addresses) {
+    if (address.family() == family && rank_by_faults(region, address, site) == wanted)
+      usable.push_back(address);
+  }
+  return usable;
+}
+
+bool has_serving_addresses(const SteeringSnapshot& snapshot) {
+  return std::ranges::all_of(snapshot.classes, [&](const SiteClass& sites) {
+    return std::ranges::any_of(snapshot.regions, [&](const Region& region) {
+      return region.health == RegionHealthState::kUp &&
+             sites.region_constraint.allows(region.name, region.country) &&
+             std::min(best_address_rank(region, AF_INET, {}), best_address_rank(region, AF_INET6, {})) <=
+                 health::ServiceRank::kDraining;
+    });
+  });
 }
 
 double usable_capacity_fraction(const Region& region) {

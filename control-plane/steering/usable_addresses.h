@@ -4,13 +4,21 @@
 #include <vector>
 
 #include "control-plane/steering/snapshot.h"
+#include "lib/health/service_rank.h"
 
 // The effect of address faults on a region. Pure functions.
 namespace meridian::control::steering {
 
-// Returns the addresses of one family (AF_INET or AF_INET6) that may be given to a site's clients. Draining
-// addresses are used only if no other is left. With an empty `site`, only faults that affect all sites apply.
-std::vector<SocketAddress> usable_addresses(const Region& region, int family, std::string_view site);
+// Returns the best rank, by their faults alone, of the region's addresses of one family (AF_INET or
+// AF_INET6). With an empty `site`, only faults that affect all sites apply.
+health::ServiceRank best_address_rank(const Region& region, int family, std::string_view site);
+
+// Returns the addresses that have that rank, or none if it is worse than `tolerated`.
+std::vector<SocketAddress> usable_addresses(const Region& region, int family, std::string_view site,
+                                            health::ServiceRank tolerated = health::ServiceRank::kDraining);
+
+// Returns true if every class of sites has a healthy region with an address that serves.
+bool has_serving_addresses(const SteeringSnapshot& snapshot);
 
 // Returns the fraction of the region's capacity that remains given its address faults, in (0, 1]. Each
 // address represents an equal share. Counts IPv4 addresses, or IPv6 addresses if no IPv4 address is usable.

@@ -428,6 +428,24 @@ groups:
           runbook: docs/runbooks/edges.md#meridiancheckfails
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridiancheckfails'
           panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianAddressesLeftOut
+        expr: meridian:problem_start_timestamp_seconds{kind="address-failing"}
+        labels: { kind: address-failing, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "An address does not serve its clients{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian why REGION` shows what fails. Check that edge, and the firewall and load balancer in front of it."
+          runbook: docs/runbooks/fleet.md#meridianaddressesleftout
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianaddressesleftout'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianNoHealthyAddress
+        expr: meridian:problem_start_timestamp_seconds{kind="no-healthy-address"}
+        labels: { kind: no-healthy-address, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A site has no healthy address{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}`meridian region list` shows what fails. If a port is closed on purpose, declare only the others with `meridian edge set`."
+          runbook: docs/runbooks/fleet.md#meridiannohealthyaddress
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridiannohealthyaddress'
+          panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianQuicUnreachable
         expr: meridian:problem_start_timestamp_seconds{kind="http3-unreachable"}
         labels: { kind: http3-unreachable, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
@@ -652,7 +670,7 @@ groups:
           panel: "/d/meridian-fleet?viewPanel=38"
       # Kinds of a later release.
       - alert: MeridianProblem
-        expr: meridian:problem_start_timestamp_seconds{kind!~"name-servers-dead|name-server-dead|host-not-resolved|region-unreachable|no-certificate|certificate-untrusted|check-failed|http3-unreachable|host-not-served|app-errors|origin-certificate-invalid|origin-certificate-expiring|origin-not-resolved|origin-unreachable|origin-degraded|site-uncacheable|memcached-dead|geo-file-old|ssd-unusable|access-keys-unusable|config-refused|clock-wrong|region-dead|region-ill|edges-gone|no-commands|region-errors|site-errors|edges-late|edge-busy|rollout-halted"}
+        expr: meridian:problem_start_timestamp_seconds{kind!~"name-servers-dead|name-server-dead|host-not-resolved|region-unreachable|no-certificate|certificate-untrusted|check-failed|address-failing|no-healthy-address|http3-unreachable|host-not-served|app-errors|origin-certificate-invalid|origin-certificate-expiring|origin-not-resolved|origin-unreachable|origin-degraded|site-uncacheable|memcached-dead|geo-file-old|ssd-unusable|access-keys-unusable|config-refused|clock-wrong|region-dead|region-ill|edges-gone|no-commands|region-errors|site-errors|edges-late|edge-busy|rollout-halted"}
         labels: { severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "Problem {{ $labels.kind }}{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"

@@ -68,7 +68,9 @@ groups:
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregionwithoutorigins'
           panel: "/d/meridian-steering?viewPanel=19"
       - alert: MeridianAddressesLeftOut
-        expr: max by (region) (meridian_control_region_address_faults{fault!="draining"}) > 0
+        expr: |
+          max by (region) (meridian_control_region_address_faults{fault!="draining"}) > 0
+          unless on (region) meridian_control_problem_start_timestamp_seconds{kind="address-failing"}
         for: 5m
         labels: { severity: ticket }
         annotations:

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "edge/health/health_status.h"
 #include "lib/http/url/authority.h"
 #include "lib/http/url/url_parts.h"
 
@@ -46,12 +47,43 @@ std::string takeover_refusal_reason(const config::EdgeConfig& config, const Flee
 
 }  // namespace
 
+FleetAnnounceState derive_announce_state(const config::EdgeConfig& config, const FleetState& fleet,
+                                         const std::string& self) {
+  FleetAnnounceState state;
+  std::string own_region = config.region;
+  HealthStatusQuery own_addresses;
+  for (const wire::EdgeRecordView& edge : fleet.edges) {
+    std::vector<std::string>& probed = state.probed[edge.region];
+    probed.insert(probed.end(), edge.addresses.begin(), edge.addresses.end());
+    if (edge.name != self) continue;
+    state.is_drained = edge.is_draining;
+    if (!edge.region.empty()) own_region = edge.region;
+    for (const std::string& url : edge.addresses)
+      own_addresses.checked_addresses.emplace_back(host_of_url(url));
+  }
+  const auto rank_of = [&](const std::string& region, const HealthStatusQuery& query) {
+    return std::max(rank_of_region(config, fleet, region, query), health::ServiceRank::kDraining);
+  };
+  const health::ServiceRank own = rank_of(own_region, own_addresses);
+  for (const auto& [name, region] : fleet.regions) {
+    if (name == own_region) state.region_drains = region.is_drained;
+    const health::ServiceRank rank = rank_of(name, {});
+    state.is_failing = state.is_failing || (rank < own && !region.is_drained);
+    if (region.verdict.state == wire::RegionHealthState::kDead)
+      state.dead.insert(name);
+    else if (rank > own)
+      state.failing.insert(name);
+  }
+  return state;
+}
+
 DesiredBgpAnnouncements compute_bgp_announcements(const config::EdgeConfig& config,
                                                   const FleetAnnounceState& fleet) {
   DesiredBgpAnnouncements desired;
   if (!config.announce) return desired;
-  const RoutePreference own =
-      fleet.is_drained || fleet.region_drains ? RoutePreference::kLow : RoutePreference::kNormal;
+  const RoutePreference own = fleet.is_drained || fleet.region_drains || fleet.is_failing
+                                  ? RoutePreference::kLow
+                                  : RoutePreference::kNormal;
   for (const SocketAddress& address : config.announce->addresses) desired.all.push_back({address, own});
   // This edge takes over no addresses of dead regions in two cases:
   // - `health` is not configured. Any remaining health verdicts are then outdated.
@@ -59,7 +91,8 @@ DesiredBgpAnnouncements compute_bgp_announcements(const config::EdgeConfig& conf
   //   does not prevent the takeover.
   if (!config.health || fleet.is_drained) return desired;
   for (const auto& [region, addresses] : config.stands_in_for) {
-    if (!fleet.dead.contains(region)) continue;
+    const bool is_dead = fleet.dead.contains(region);
+    if (!is_dead && !fleet.failing.contains(region)) continue;
     for (const SocketAddress& address : addresses) {
       const auto is_it = [&](const DesiredBgpAnnouncement& entry) { return entry.address == address; };
       if (std::any_of(desired.all.begin(), desired.all.end(), is_it)) continue;
@@ -67,8 +100,9 @@ DesiredBgpAnnouncements compute_bgp_announcements(const config::EdgeConfig& conf
         desired.refused.emplace_back("cannot stand in for region ").append(region).append(": ").append(why);
         continue;
       }
-      // Use a low preference, so that routers prefer the region itself if it is alive after all.
-      desired.all.push_back({address, RoutePreference::kLow});
+      // Routers should prefer a dead region that is alive after all. A failing one has lowered its
+      // preference.
+      desired.all.push_back({address, is_dead ? RoutePreference::kLow : own});
     }
   }
   return desired;

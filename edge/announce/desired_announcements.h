@@ -7,6 +7,7 @@
 
 #include "config/derived/announced.h"
 #include "config/schema/edge_config.h"
+#include "edge/health/fleet_health_tracker.h"
 #include "lib/net/address.h"
 
 namespace meridian::edge {
@@ -17,8 +18,14 @@ struct FleetAnnounceState {
   bool region_drains = false;  // this edge's whole region is drained by `meridian region drain`
   std::set<std::string> dead;  // names of the dead regions
   std::map<std::string, std::vector<std::string>> probed;  // region -> URLs at which its edges are probed
-  bool operator==(const FleetAnnounceState&) const = default;
+  bool is_failing = false;        // true if the observers rank another address above this edge's
+  std::set<std::string> failing;  // the regions that fail probes without being dead, and rank below this edge
 };
+
+// `self` is this edge's name. A region that the control plane has assigned to it overrides the configured
+// one.
+FleetAnnounceState derive_announce_state(const config::EdgeConfig& config, const FleetState& fleet,
+                                         const std::string& self);
 
 struct DesiredBgpAnnouncement {
   SocketAddress address;

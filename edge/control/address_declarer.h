@@ -13,7 +13,7 @@
 namespace meridian::edge {
 
 // Sends the control plane the addresses of an edge that was started with --join. They may differ from those
-// of its last start, and its https addresses count only once the fleet uses ACME. Runs on the control
+// of its last start, and its https addresses count only once the fleet has certificates. Runs on the control
 // thread's event loop.
 class AddressDeclarer {
  public:

@@ -16,8 +16,7 @@ FleetSubscriptions::FleetSubscriptions(EventLoop& main_loop, const config::EdgeC
             post_to_main_loop([this, overlay = std::move(overlay)] { set_desired_config(overlay); });
           }),
       map_([this] { post_to_main_loop(callbacks_.on_steering); }),
-      update_follower_(edge_name(config), config.region,
-                       [this] { post_to_main_loop(callbacks_.on_fleet_update); }),
+      health_([this] { post_to_main_loop(callbacks_.on_fleet_update); }),
       drain_follower_([this](const std::set<std::string>& regions) {
         post_to_main_loop([this, regions] {
           draining_regions_ = regions;
@@ -26,7 +25,11 @@ FleetSubscriptions::FleetSubscriptions(EventLoop& main_loop, const config::EdgeC
       }) {}
 
 std::vector<ControlSubscriber*> FleetSubscriptions::subscribers() {
-  return {&config_follower_, &map_, &health_, &update_follower_, &drain_follower_};
+  return {&config_follower_, &map_, &health_, &drain_follower_};
+}
+
+FleetAnnounceState FleetSubscriptions::fleet_announce_state(const config::EdgeConfig& config) const {
+  return derive_announce_state(config, *health_.state(), edge_name(config));
 }
 
 void FleetSubscriptions::post_to_main_loop(std::function<void()> work) {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "config/schema/edge_config.h"
-#include "edge/announce/bgp_announce_state_tracker.h"
+#include "edge/announce/desired_announcements.h"
 #include "edge/control/fleet_config_tracker.h"
 #include "edge/control/steering_map_tracker.h"
 #include "edge/health/fleet_health_tracker.h"
@@ -28,7 +28,7 @@ class FleetSubscriptions {
   struct Callbacks {
     std::function<void()> on_config;            // called when desired_config() has changed
     std::function<void()> on_steering;          // called when region_steering_state() may have changed
-    std::function<void()> on_fleet_update;      // called when fleet_announce_state() has changed
+    std::function<void()> on_fleet_update;      // called when the state of health() has changed
     std::function<void()> on_draining_regions;  // called when draining_regions() has changed
     std::function<void()> on_credentials;  // called when the certificate for peer connections was replaced
   };
@@ -52,7 +52,7 @@ class FleetSubscriptions {
   const FleetHealthTracker& health() const { return health_; }
   // Returns true while a version of the fleet configuration is being rolled out. Thread-safe.
   bool is_rolling_out() const { return config_follower_.is_rolling_out(); }
-  FleetAnnounceState fleet_announce_state() const { return update_follower_.current_state(); }
+  FleetAnnounceState fleet_announce_state(const config::EdgeConfig& config) const;
   const std::set<std::string>& draining_regions() const { return draining_regions_; }
 
  private:
@@ -65,7 +65,6 @@ class FleetSubscriptions {
   FleetConfigTracker config_follower_;
   SteeringMapTracker map_;
   FleetHealthTracker health_;
-  BgpAnnounceStateTracker update_follower_;
   RegionDrainTracker drain_follower_;
   std::shared_ptr<const DesiredFleetConfig> desired_config_;
   bool is_config_callback_pending_ = false;

@@ -62,8 +62,12 @@ void FleetHealthTracker::publish_fleet_state() {
   }
   for (const auto& [region, verdict] : verdicts_) state->regions[region].verdict = verdict;
   for (const std::string& region : draining_.region_names()) state->regions[region].is_drained = true;
-  const MutexLock lock(mutex_);
-  state_ = std::move(state);
+  if (*state == *this->state()) return;
+  {
+    const MutexLock lock(mutex_);
+    state_ = std::move(state);
+  }
+  changed_();
 }
 
 }  // namespace meridian::edge

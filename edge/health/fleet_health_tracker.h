@@ -1,9 +1,11 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "edge/control/control_state.h"
@@ -20,16 +22,21 @@ struct FleetState {
     std::vector<std::string> edge_hosts;  // the IP addresses or host names of its edges
     bool is_drained = false;
     wire::RegionHealthVerdict verdict;
+    bool operator==(const Region&) const = default;
   };
   std::map<std::string, bool, std::less<>> edge_drains;  // whether each edge is draining, by edge name
   std::map<std::string, Region, std::less<>> regions;
   std::vector<wire::EdgeRecordView> edges;  // sorted by name
+  bool operator==(const FleetState&) const = default;
 };
 
 // Builds the FleetState from the control plane's events, which arrive on the control thread. Any thread may
 // read the result.
 class FleetHealthTracker final : public ControlSubscriber {
  public:
+  // `changed` is called on the control thread when state() has changed.
+  explicit FleetHealthTracker(std::function<void()> changed = [] {}) : changed_(std::move(changed)) {}
+
   // Returns the current state; never nullptr.
   std::shared_ptr<const FleetState> state() const EXCLUDES(mutex_);
 
@@ -40,6 +47,7 @@ class FleetHealthTracker final : public ControlSubscriber {
   void apply_event_record(std::string_view kind, const wire::Json& record);
   void publish_fleet_state() EXCLUDES(mutex_);
 
+  const std::function<void()> changed_;
   std::map<std::string, wire::EdgeRecordView> edges_;
   std::map<std::string, wire::RegionHealthVerdict> verdicts_;
   steering::DrainingRegions draining_;

@@ -28,36 +28,17 @@ std::vector<std::string> probed_hosts(const config::EdgeConfig& config, const st
   return hosts.empty() ? region.edge_hosts : hosts;
 }
 
-// Returns kServing unless the verdict lists a fault for every one of the hosts.
-HealthStatus status_of_hosts(const std::vector<std::string>& hosts, const wire::RegionHealthVerdict& verdict,
-                             const config::SiteConfig* site) {
-  HealthStatus status = HealthStatus::kServing;
-  for (const std::string& host : hosts) {
-    const auto fault = std::find_if(verdict.faults.begin(), verdict.faults.end(), [&](const auto& each) {
-      return each.address == host && (each.site.empty() || (site != nullptr && each.site == site->name));
-    });
-    if (fault == verdict.faults.end()) return HealthStatus::kServing;
-    status = fault->site.empty() ? HealthStatus::kAddressFailing : HealthStatus::kSiteFailing;
-  }
-  return status;
+bool is_region_drained(const FleetState& fleet, const std::string& name) {
+  const auto found = fleet.regions.find(name);
+  return found != fleet.regions.end() && found->second.is_drained;
 }
 
-HealthStatus status_of_region(const config::EdgeConfig& config, const FleetState& fleet,
-                              const std::string& name, const HealthStatusQuery& query) {
-  const auto found = fleet.regions.find(name);
-  if (found == fleet.regions.end()) return HealthStatus::kServing;
-  const FleetState::Region& region = found->second;
+HealthStatus status_of_rank(const FleetState::Region& region, health::ServiceRank rank) {
   if (region.is_drained) return HealthStatus::kRegionDrained;
-  // Ignore health verdicts if `health` is not configured. After that setting is removed, outdated verdicts
-  // remain in the control plane's log.
-  if (!config.health || query.are_verdicts_stale) return HealthStatus::kServing;
   if (region.verdict.state == wire::RegionHealthState::kDead) return HealthStatus::kRegionDead;
   if (region.verdict.state == wire::RegionHealthState::kIll) return HealthStatus::kRegionIll;
-  std::vector<std::string> hosts = probed_hosts(config, name, region);
-  const auto asked = std::find_first_of(query.checked_addresses.begin(), query.checked_addresses.end(),
-                                        hosts.begin(), hosts.end());
-  if (name == config.region && asked != query.checked_addresses.end()) hosts = {*asked};
-  return status_of_hosts(hosts, region.verdict, query.site);
+  return rank == health::ServiceRank::kSiteFailing ? HealthStatus::kSiteFailing
+                                                   : HealthStatus::kAddressFailing;
 }
 
 }  // namespace
@@ -88,6 +69,19 @@ std::string_view health_status_text(HealthStatus status) {
   return {};
 }
 
+health::ServiceRank rank_of_region(const config::EdgeConfig& config, const FleetState& fleet,
+                                   const std::string& name, const HealthStatusQuery& query) {
+  const auto region = fleet.regions.find(name);
+  // After `health` is removed, outdated verdicts remain in the control plane's log.
+  if (region == fleet.regions.end() || !config.health || query.are_verdicts_stale)
+    return health::ServiceRank::kServing;
+  std::vector<std::string> hosts = probed_hosts(config, name, region->second);
+  const auto asked = std::ranges::find_first_of(query.checked_addresses, hosts);
+  if (asked != query.checked_addresses.end()) hosts = {*asked};
+  return health::best_rank(region->second.verdict, hosts,
+                           query.site != nullptr ? std::string_view(query.site->name) : "");
+}
+
 HealthStatus health_status(const config::EdgeConfig& config, const FleetState& fleet,
                            const HealthStatusQuery& query) {
   if (config.sites.empty()) return HealthStatus::kNoSites;
@@ -100,16 +94,17 @@ HealthStatus health_status(const config::EdgeConfig& config, const FleetState& f
   if (!config.fleet_regions.empty() && !may_serve_site(query.site, config.region, own_country))
     return HealthStatus::kSiteNotAllowed;
 
-  const HealthStatus status = status_of_region(config, fleet, config.region, query);
-  if (status == HealthStatus::kServing) return status;
-  // This region is unhealthy. Report that only if another region, or another address of this region, is
-  // healthy. Otherwise report success (fail open), so that DNS still has somewhere to send clients.
+  const health::ServiceRank rank = rank_of_region(config, fleet, config.region, query);
+  const bool is_drained = is_region_drained(fleet, config.region);
+  if (rank == health::ServiceRank::kServing && !is_drained) return HealthStatus::kServing;
+  // Fail only if clients have a better address, so that DNS always has somewhere to send them.
   HealthStatusQuery anywhere = query;
   anywhere.checked_addresses.clear();
   for (const auto& [region, country] : config.fleet_regions) {
-    if (may_serve_site(query.site, region, country) &&
-        status_of_region(config, fleet, region, anywhere) == HealthStatus::kServing)
-      return status;
+    if (!may_serve_site(query.site, region, country) || is_region_drained(fleet, region)) continue;
+    const health::ServiceRank other = rank_of_region(config, fleet, region, anywhere);
+    if (other < rank || (is_drained && other == rank && other != health::ServiceRank::kDead))
+      return status_of_rank(fleet.regions.find(config.region)->second, rank);
   }
   return HealthStatus::kLastResort;
 }

@@ -7,13 +7,14 @@
 
 #include "config/schema/edge_config.h"
 #include "edge/health/fleet_health_tracker.h"
+#include "lib/health/service_rank.h"
 
 // Whether a DNS provider should send clients to this edge's region and, if not, why.
 namespace meridian::edge {
 
 enum class HealthStatus : std::uint8_t {
   kServing,
-  kLastResort,  // the region is unhealthy, but so are all others, so it fails open
+  kLastResort,  // the region is unhealthy, but no other is better, so it fails open
   kNoSites,
   kEdgeDraining,
   kRegionDrained,
@@ -39,6 +40,10 @@ struct HealthStatusQuery {
   bool is_stopping = false;
   bool are_verdicts_stale = false;
 };
+// Returns the rank of the region's best address, or of the checked one if the query names one.
+health::ServiceRank rank_of_region(const config::EdgeConfig& config, const FleetState& fleet,
+                                   const std::string& name, const HealthStatusQuery& query);
+
 HealthStatus health_status(const config::EdgeConfig& config, const FleetState& fleet,
                            const HealthStatusQuery& query);
 

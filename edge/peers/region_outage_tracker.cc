@@ -47,6 +47,10 @@ void RegionOutageTracker::apply_verdict(const wire::Json& json, std::int64_t sin
   if (!verdict) return;
   const bool is_changed = std::exchange(verdict_since_ms_[verdict->region], since_ms) != since_ms;
   const std::shared_ptr<RegionAvailability> availability = find_or_create(verdict->region);
+  // Date the recovery from the verdict's own time. The journal replays old verdicts at each start, and they
+  // must not restart the traffic ramp-up.
+  const std::int64_t began_ms = clock_.mono_ms() - std::max<std::int64_t>(clock_.wall_ms() - since_ms, 0);
+  availability->set_ill(verdict->state == wire::RegionHealthState::kIll, began_ms);
   if (verdict->state == wire::RegionHealthState::kDead)
     return availability->mark_unavailable(clock_.mono_ms());
   // Record a recovery only after an outage. There was one if:
@@ -54,9 +58,7 @@ void RegionOutageTracker::apply_verdict(const wire::Json& json, std::int64_t sin
   // - a snapshot has a new verdict for it. This edge then missed the outage, because a region that was always
   //   healthy has no verdict.
   if (!availability->is_unavailable() && !(is_last && is_changed)) return;
-  // Date the recovery from the verdict's own time. The journal replays old verdicts at each start, and they
-  // must not restart the traffic ramp-up.
-  availability->mark_recovered(clock_.mono_ms() - std::max<std::int64_t>(clock_.wall_ms() - since_ms, 0));
+  availability->mark_recovered(began_ms);
 }
 
 void RegionOutageTracker::on_snapshot(std::uint64_t seq, const SnapshotSections& members,
@@ -66,6 +68,7 @@ void RegionOutageTracker::on_snapshot(std::uint64_t seq, const SnapshotSections&
     verdict_since_ms_.clear();
     const MutexLock lock(mutex_);
     for (const auto& [name, availability] : regions_) {
+      availability->set_ill(false, clock_.mono_ms());
       if (availability->is_unavailable()) availability->mark_recovered(clock_.mono_ms());
     }
   }

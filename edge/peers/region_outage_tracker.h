@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <map>
@@ -30,8 +31,12 @@ class RegionAvailability {
 
   bool is_unavailable() const { return is_unavailable_.load(std::memory_order_relaxed); }
   // Returns the fraction of their usual requests that other regions send to this region, selected by cache
-  // key. It is 0 during an outage and 0.1 right after recovery, and then rises linearly to 1.
-  double traffic_share(std::int64_t now_ms) const { return ramp_up_share(kRampUpMs, now_ms); }
+  // key. It is 0 during an outage or illness and 0.1 right after recovery, and then rises linearly to 1.
+  double traffic_share(std::int64_t now_ms) const {
+    const std::int64_t cured_ms = cured_ms_.load(std::memory_order_relaxed);
+    if (cured_ms == kStillIll) return 0;
+    return std::min(ramp_up_share(kRampUpMs, now_ms), share_after(now_ms - cured_ms, kRampUpMs));
+  }
   // Returns the fraction of cache keys that this region fetches directly from the origin. It is below 1 after
   // an outage: the other keys then come from the regions that served its clients meanwhile.
   double direct_origin_fetch_fraction(std::int64_t now_ms) const {
@@ -51,6 +56,10 @@ class RegionAvailability {
     returned_ms_.store(since_ms, std::memory_order_relaxed);
     is_unavailable_.store(false, std::memory_order_relaxed);
   }
+  void set_ill(bool is_ill, std::int64_t since_ms) {
+    if (is_ill || cured_ms_.load(std::memory_order_relaxed) == kStillIll)
+      cured_ms_.store(is_ill ? kStillIll : since_ms, std::memory_order_relaxed);
+  }
   void mark_possible_outage(std::int64_t now_ms) { doubted_ms_.store(now_ms, std::memory_order_relaxed); }
   // Undoes mark_possible_outage() if it was called before `confirmed_ms`. At `confirmed_ms`, this edge had
   // all of the control plane's health verdicts.
@@ -62,10 +71,13 @@ class RegionAvailability {
 
  private:
   static constexpr std::int64_t kNever = INT64_MIN / 2;
+  static constexpr std::int64_t kStillIll = INT64_MAX;
 
   double ramp_up_share(std::int64_t span_ms, std::int64_t now_ms) const {
     if (is_unavailable()) return 0;
-    const std::int64_t since_ms = now_ms - returned_ms_.load(std::memory_order_relaxed);
+    return share_after(now_ms - returned_ms_.load(std::memory_order_relaxed), span_ms);
+  }
+  static double share_after(std::int64_t since_ms, std::int64_t span_ms) {
     if (since_ms >= span_ms) return 1;
     return 0.1 + 0.9 * static_cast<double>(since_ms > 0 ? since_ms : 0) / static_cast<double>(span_ms);
   }
@@ -73,11 +85,12 @@ class RegionAvailability {
   std::atomic<bool> is_unavailable_{false};
   std::atomic<std::int64_t> lost_ms_{kNever};
   std::atomic<std::int64_t> returned_ms_{kNever};
+  std::atomic<std::int64_t> cured_ms_{kNever};
   std::atomic<std::int64_t> doubted_ms_{kNever};
 };
 
 // Tracks the regions' health verdicts from control plane events. Only a dead region counts as unavailable: an
-// ill region still responds, and moving its load could overload the next region. A partitioned edge uses the
+// ill region is no shield, but can still relay to an origin that only it reaches. A partitioned edge uses the
 // last known verdicts. Updated on the control thread.
 class RegionOutageTracker final : public ControlSubscriber {
  public:

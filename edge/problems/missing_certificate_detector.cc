@@ -4,8 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "config/derived/probed_sites.h"
 #include "config/schema/site_overrides.h"
-#include "edge/problems/host_pattern_text.h"
 #include "lib/base/calendar_date.h"
 #include "lib/net/address.h"
 
@@ -56,7 +56,7 @@ void MissingCertificateDetector::detect(const SiteTable& sites, const ListenerFi
   }
   for (std::size_t i = 0; i < std::min(sites.size(), kSitesPerRound); ++i) {
     for (const config::HostPattern& pattern : sites.at(next_site_++ % sites.size()).config.hosts) {
-      std::string host = host_pattern_text(pattern);
+      std::string host = config::host_pattern_text(pattern);
       if (suspects_.size() < kMaxSuspects && check_host(sites, files, host, false))
         suspects_.insert(std::move(host));
     }
@@ -90,7 +90,8 @@ std::optional<DetectedProblem> MissingCertificateDetector::check_host(const Site
   if (index >= SiteTable::kRegionHost || host == "*" || SocketAddress::from_ip(host, 0)) return std::nullopt;
   const config::SiteConfig& site = sites.at(index).config;
   const config::HostPattern* const pattern = find_matching_host_pattern(site, host);
-  if (pattern == nullptr || (!is_requested && host_pattern_text(*pattern) != host)) return std::nullopt;
+  if (pattern == nullptr || (!is_requested && config::host_pattern_text(*pattern) != host))
+    return std::nullopt;
 
   DetectedProblem problem{.kind = wire::ProblemKind::kNoCertificate, .site = site.name, .subject = host};
   const std::shared_ptr<const acme::Record> order = managed_.find(host);
@@ -106,7 +107,8 @@ std::optional<DetectedProblem> MissingCertificateDetector::check_host(const Site
   if (!cause.empty()) {
     problem.cause = std::move(cause);
     // The hosts under an expired wildcard certificate are one problem.
-    if (pattern->kind == config::HostPattern::Kind::kWildcard) problem.subject = host_pattern_text(*pattern);
+    if (pattern->kind == config::HostPattern::Kind::kWildcard)
+      problem.subject = config::host_pattern_text(*pattern);
     return problem;
   }
   // Under "*", and where certificates are ordered on demand, the name may be any that a bot has made up.

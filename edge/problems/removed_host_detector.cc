@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include "edge/problems/host_pattern_text.h"
+#include "config/derived/probed_sites.h"
 
 namespace meridian::edge {
 
@@ -15,7 +15,7 @@ void RemovedHostDetector::record_change(const SiteTable& before, const SiteTable
   for (std::size_t i = 0; i < before.size(); ++i) {
     if (i < after.size() && &before.at(i) == &after.at(i)) continue;
     for (const config::HostPattern& pattern : before.at(i).config.hosts) {
-      const std::string text = host_pattern_text(pattern);
+      const std::string text = config::host_pattern_text(pattern);
       if (after.find(text) == SiteTable::kNone && removed_.size() < kMaxRemoved)
         removed_[text] = {before.at(i).config.name, now_ms};
     }

@@ -92,7 +92,7 @@ Result<void> Server::load_sites() {
 
 Result<void> Server::join_fleet(bool is_upgrade) {
   const auto on_update = [this] {
-    probe_status_.set_draining(subscriptions_->fleet_announce_state().is_drained);
+    probe_status_.set_draining(subscriptions_->fleet_announce_state(config()).is_drained);
     if (const auto announced = announce_addresses(); !announced) logger_.error(announced.error().context);
   };
   FleetSubscriptions::Callbacks callbacks{
@@ -389,8 +389,8 @@ void Server::renew_peer_connections() {
 Result<void> Server::announce_addresses() {
   // An edge that still waits for its first fleet configuration has no sites to serve.
   if (fleet_config_loader().is_awaiting_first_config()) return {};
-  return announcer_.announce(config().announce,
-                             compute_bgp_announcements(config(), subscriptions_->fleet_announce_state()));
+  return announcer_.announce(
+      config().announce, compute_bgp_announcements(config(), subscriptions_->fleet_announce_state(config())));
 }
 
 void Server::take_over_from_predecessor() {

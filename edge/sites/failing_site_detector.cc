@@ -21,6 +21,11 @@ std::vector<std::uint64_t> FailingSiteDetector::failing_site_host_hashes(std::in
   return tokens;
 }
 
+void FailingSiteDetector::report_failure(std::uint64_t host_hash, std::int64_t now_ms) {
+  const MutexLock lock(mutex_);
+  if (failed_ms_.size() < kMaxKept || failed_ms_.contains(host_hash)) failed_ms_[host_hash] = now_ms;
+}
+
 void FailingSiteDetector::refresh(std::int64_t now_ms) {
   refreshed_ms_ = now_ms;
   std::erase_if(failed_ms_, [now_ms](const auto& each) { return now_ms - each.second > kKeepMs; });

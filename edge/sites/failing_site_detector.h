@@ -26,6 +26,8 @@ class FailingSiteDetector {
   //
   // If more than wire::EdgeHealthHeader::kMaxSites are failing, returns a subset that rotates every second.
   std::vector<std::uint64_t> failing_site_host_hashes(std::int64_t now_ms) EXCLUDES(mutex_);
+  // Lists a site whatever its counters say.
+  void report_failure(std::uint64_t host_hash, std::int64_t now_ms) EXCLUDES(mutex_);
 
  private:
   void refresh(std::int64_t now_ms) REQUIRES(mutex_);

@@ -1,6 +1,7 @@
 #include "edge/worker/outside_check_responder.h"
 
 #include "config/derived/outside_check_plan.h"
+#include "config/derived/probed_sites.h"
 #include "lib/http/url/target_uri.h"
 #include "lib/wire/outside_check.h"
 
@@ -50,7 +51,10 @@ void OutsideCheckResponder::respond_with_path_status(http::Exchange& exchange, c
   // The answer must arrive before the checking edge gives up, or a slow origin would look like a dead region.
   state.running = std::make_unique<CheckedPathRequest>(
       pool_, exchange, site, settings.timeout_ms * 3 / 4,
-      [&state](const std::string& answer) { finish_path_request(state, answer); });
+      [this, &state, host_hash = config::site_host_hash(site.hosts.front())](const std::string& answer) {
+        if (answer != wire::kCheckServed) on_path_failed_(host_hash);
+        finish_path_request(state, answer);
+      });
 }
 
 void OutsideCheckResponder::finish_path_request(PathState& state, const std::string& answer) {

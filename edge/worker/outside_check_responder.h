@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -20,7 +21,9 @@ namespace meridian::edge {
 // result for a quarter of the checks' interval. That bounds the load on the origin.
 class OutsideCheckResponder {
  public:
-  explicit OutsideCheckResponder(RequestPool& pool) : pool_(pool) {}
+  // `on_path_failed` receives the config::site_host_hash() of a site whose path has failed.
+  OutsideCheckResponder(RequestPool& pool, std::function<void(std::uint64_t)> on_path_failed)
+      : pool_(pool), on_path_failed_(std::move(on_path_failed)) {}
 
   void respond(http::Exchange& exchange, const SiteTable& sites, bool is_stopping);
   // Cancels the running requests. Call after the client connections have been destroyed.
@@ -55,6 +58,7 @@ class OutsideCheckResponder {
   static void finish_path_request(PathState& state, const std::string& answer);
 
   RequestPool& pool_;
+  const std::function<void(std::uint64_t)> on_path_failed_;
   std::map<std::pair<std::string, bool>, PathState> paths_;  // by site, and by whether the check uses TLS
 };
 

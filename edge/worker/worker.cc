@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "edge/health/answer.h"
+#include "config/derived/probed_sites.h"
 #include "edge/health/health_url.h"
 #include "edge/sites/traffic_evidence.h"
 #include "lib/base/check.h"
@@ -26,7 +26,11 @@ Worker::Worker(EventLoop& loop, const SharedWorkerState& shared, AccessLog& log,
       context_(loop, shared, counters, config.resolver, [this] { finish_drain_if_idle(); }),
       tunnels_(loop, counters, connections, [this] { finish_drain_if_idle(); }),
       requests_(context_, log, tunnels_),
-      check_responder_(requests_),
+      check_responder_(requests_,
+                       [this](std::uint64_t host_hash) {
+                         if (probe_status_ != nullptr)
+                           probe_status_->report_failed_check(host_hash, loop_.now_ms());
+                       }),
       http3_(loop, *this, *this, *this, counters),
       reserved_(loop, *this, context_.shed_level()),
       descriptor_limit_(descriptor_limit()),
@@ -372,11 +376,8 @@ void Worker::on_request(http::Exchange& exchange) {
   if (drained_) exchange.close_after_response();
   if (context_.current_site_view()->peers && try_handle_rate_limit_sync(exchange)) return;
   if (is_health_url(exchange.request())) return answer_health_check(exchange);
-  if (!is_health_probe(exchange.request())) return requests_.begin_request(exchange);
-  respond_to_health_probe(exchange,
-                          probe_status_ != nullptr ? probe_status_->current_edge_health(loop_.now_ms())
-                                                   : wire::EdgeHealthHeader(),
-                          context_.alt_svc());
+  if (!probe::is_health_probe(exchange.request())) return requests_.begin_request(exchange);
+  probe_responder_.respond(exchange, context_, probe_status_);
   counters_.add(stats::kObserverAnswers);
 }
 
@@ -410,6 +411,9 @@ void Worker::on_unknown_tls_host(std::string_view host) {
 
 void Worker::on_missing_certificate(std::string_view host) {
   if (context_.evidence() != nullptr) context_.evidence()->uncertified_hosts.count(host);
+  if (probe_status_ != nullptr)
+    probe_status_->report_missing_certificate(config::site_host_hash({.name = std::string(host)}),
+                                              loop_.now_ms());
 }
 
 void Worker::on_timeout_without_response(TimeoutKind timeout) {

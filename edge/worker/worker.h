@@ -26,6 +26,7 @@
 #include "edge/worker/health_probe_status.h"
 #include "edge/worker/http3_servers.h"
 #include "edge/worker/outside_check_responder.h"
+#include "edge/worker/probe_responder.h"
 #include "edge/worker/rejection_logger.h"
 #include "edge/worker/reserved_connections.h"
 #include "lib/base/logger.h"
@@ -160,6 +161,7 @@ class Worker final : public http::ServerConnectionOwner,
   OpenTunnels tunnels_;
   RequestPool requests_;
   OutsideCheckResponder check_responder_;
+  ProbeResponder probe_responder_;
   std::unique_ptr<limits::RateLimitUsageReceiver> inbox_;
   std::unique_ptr<limits::WorkerLagMonitor> overload_;
   std::optional<limits::WorkerMemoryGuard> memory_guard_;

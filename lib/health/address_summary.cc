@@ -52,7 +52,7 @@ AddressFamily unproven_family(const RegionProbeResults& readings) {
   return has_ipv4 ? AddressFamily::kIpv6 : AddressFamily::kIpv4;
 }
 
-// The best result among the ports of one address.
+// The results of the ports of one address.
 struct HostState {
   std::optional<RegionHealthState> state;  // best state among the ports; nullopt until a port has a result
   std::string why;
@@ -62,12 +62,17 @@ struct HostState {
 
   // True if any port of this address answered all recent probes and has not just recovered.
   bool answers_steadily = false;
-  bool is_improving = false;  // true if the last probe of any port succeeded
+  bool is_improving = false;               // true if the last probe of any port succeeded
+  const ProbeState* worst_port = nullptr;  // the least healthy required port
+  bool has_unknown_required_port = false;
 
   void add(const AddressProbeResults& reading) {
     const ProbeState& probes = *reading.probes;
     has_unknown_port = has_unknown_port || !probes.is_state_known();
+    if (reading.is_required && !probes.is_state_known()) has_unknown_required_port = true;
     if (!probes.is_state_known()) return;
+    if (reading.is_required && (worst_port == nullptr || worst_port->state() < probes.state()))
+      worst_port = &probes;
     is_steady = is_steady || probes.is_stably_healthy();
     answers_steadily =
         answers_steadily || (probes.is_consistently_responding() && !probes.has_just_recovered());
@@ -100,12 +105,24 @@ void list_faults(const HostStates& hosts, wire::HealthObservation& to) {
       any([](const HostState& host) { return host.state == RegionHealthState::kUp && !host.is_draining; });
   for (const auto& [address, host] : hosts) {
     if (address.empty()) continue;
-    if (!host.is_known() || !has_reference || (*host.state > to.state && host.is_improving)) {
+    // A port that has never worked is not recovering with the others, so its fault needs no stable address.
+    const bool has_closed_port = host.is_improving && host.worst_port != nullptr &&
+                                 !host.worst_port->has_ever_succeeded() &&
+                                 host.worst_port->state() > to.state;
+    if (!host.is_known() || !(has_reference || has_closed_port) ||
+        (*host.state > to.state && host.is_improving)) {
       to.abstains.push_back(address);
     } else if (*host.state > to.state) {
       const bool is_dead = *host.state == RegionHealthState::kDead;
       to.faults->push_back(
           {address, "", is_dead ? AddressFaultState::kDead : AddressFaultState::kFailing, host.why});
+    } else if (host.worst_port != nullptr && host.worst_port->state() > to.state) {
+      if (host.worst_port->was_last_probe_successful())
+        to.abstains.push_back(address);
+      else
+        to.faults->push_back({address, "", AddressFaultState::kFailing, host.worst_port->failure_reason()});
+    } else if (host.has_unknown_required_port) {
+      to.abstains.push_back(address);
     } else if (host.is_draining && has_serving) {
       to.faults->push_back({address, "", AddressFaultState::kDraining, "the edge drains"});
     }
@@ -168,8 +185,7 @@ std::optional<wire::HealthObservation> summarize_region_probes(
   list_faults(hosts, seen);
   for (const wire::AddressFault& fault : site_faults) {
     const auto host = hosts.find(fault.address);
-    if (!fault.site.empty() && host != hosts.end() && host->second.state == seen.state)
-      seen.faults->push_back(fault);
+    if (host != hosts.end() && host->second.state == seen.state) seen.faults->push_back(fault);
   }
   return seen;
 }

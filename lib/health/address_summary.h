@@ -21,6 +21,7 @@ struct AddressProbeResults {
   std::string host;
   const ProbeState* probes = nullptr;
   bool is_draining = false;  // true if the last probe response reported that the edge is draining
+  bool is_required = false;  // true if the address serves its clients only while this port works
 };
 
 struct RegionProbeResults {
@@ -43,7 +44,8 @@ struct RegionProbeResults {
 AddressFamily find_unusable_address_family(std::span<const RegionProbeResults> regions);
 
 // Summarizes the probe results of a region, or returns nullopt if there are too few. The region gets the
-// state of its healthiest address. Every less healthy address is reported as a fault.
+// state of its healthiest port. Every less healthy address is reported as a fault, and so is an address
+// with a less healthy required port, even if the region has no other.
 //
 // `site_faults` lists the failures found by probing individual sites. An entry with an empty site name means
 // that its address fails for all sites.

@@ -29,11 +29,13 @@ void ProbeState::record_probe(const ProbeResult& probe) {
   const bool is_good = failure.empty();
   has_probed_ = true;
   failed_ = (failed_ << 1) | (is_good ? 0 : 1);
+  failure_history_ = (failure_history_ << 1) | (is_good ? 0 : 1);
   silent_ = (silent_ << 1) | (probe.status == 0 ? 1 : 0);
   if (!is_good) failure_reason_ = std::move(failure);
   update_latency_baseline(probe, is_good);
   const RegionHealthState before = state_;
-  state_ = next_state();
+  const RegionHealthState next = next_state();
+  state_ = next == RegionHealthState::kUp && fails_intermittently() ? RegionHealthState::kIll : next;
   good_in_a_row_ = is_good ? std::min(good_in_a_row_ + 1, kNeverFailed) : 0;
   if (before == RegionHealthState::kUp && state_ == RegionHealthState::kIll) was_ill_ = true;
   if (state_ == RegionHealthState::kDead || is_stably_healthy()) was_ill_ = false;
@@ -65,6 +67,16 @@ bool ProbeState::is_consistently_responding() const {
 
 bool ProbeState::are_recent_probes_unanswered() const {
   return count_recent_bits(silent_, rules_.fall) == rules_.fall;
+}
+
+// Packet loss fails too few probes for `fall`, and often lets `rise` of them pass. It shows as many separate
+// runs of failures, while an outage of any length is one.
+bool ProbeState::fails_intermittently() const {
+  constexpr unsigned kEntryWindow = 32, kExitWindow = 63, kCleanProbes = 24;
+  if (count_recent_bits(failure_history_, kCleanProbes) == 0) return false;
+  const std::uint64_t runs = failure_history_ & ~(failure_history_ >> 1);
+  return count_recent_bits(runs, state_ == RegionHealthState::kUp ? kEntryWindow : kExitWindow) >=
+         rules_.fall + 2;
 }
 
 RegionHealthState ProbeState::next_state() const {

@@ -77,6 +77,7 @@ class ProbeState {
   std::string describe_failure(const ProbeResult& probe) const;
   void update_latency_baseline(const ProbeResult& probe, bool is_good);
   bool are_recent_probes_unanswered() const;  // true if none of the last `fall` probes got a response
+  bool fails_intermittently() const;
   wire::RegionHealthState next_state() const;
 
   HealthCheckRules rules_;
@@ -85,6 +86,7 @@ class ProbeState {
   // History of recent probes, one bit each, with the newest in the lowest bit.
   std::uint64_t failed_ = 0;
   std::uint64_t silent_ = 0;
+  std::uint64_t failure_history_ = 0;  // like `failed_`, but a recovery does not clear it
   bool has_probed_ = false;
   // Number of consecutive successful probes; saturates at kNeverFailed.
   unsigned good_in_a_row_ = kNeverFailed;

@@ -28,6 +28,12 @@ std::string url_host(const std::string& url) {
 PeriodicProber::PeriodicProber(const SharedProbeSettings& context, Callbacks callbacks, std::int64_t first_ms)
     : context_(context),
       callbacks_(std::move(callbacks)),
+      body_timer_(context.loop,
+                  [this] {
+                    on_failure({ErrorCode::kTimeout, ErrorSource::kEdge, false,
+                                client_->server().authority() + ": the response stalled after " +
+                                    std::to_string(body_.size()) + " bytes"});
+                  }),
       finish_(context.loop, [this] { finish_probe(); }),
       timer_(context.loop, [this] { start_probe(); }) {
   timer_.arm(std::max<std::int64_t>(first_ms, 1));
@@ -47,13 +53,14 @@ void PeriodicProber::start_probe() {
   const std::optional<Request> request = callbacks_.next();
   if (!request) return schedule_next_probe(callbacks_.pause_ms());
   is_running_ = true;
-  timeout_ms_ = context_.rules.timeout_ms + request->extra_ms;
+  deadline_ms_ = *began_ms_ + context_.rules.timeout_ms + request->extra_ms;
+  max_body_bytes_ = request->max_body_bytes;
   send_probe_request(*request);
 }
 
 void PeriodicProber::send_probe_request(const Request& request) {
-  Result<http::ServerEndpoint> server = http::parse_server_url(
-      request.url, request.server_name.empty() ? context_.tls : context_.date_checking_tls);
+  Result<http::ServerEndpoint> server =
+      http::parse_server_url(request.url, request.tls != nullptr ? request.tls : context_.tls);
   if (!server) return on_failure(server.error());
   server->host_header = request.host;
   server->server_name = request.server_name;
@@ -64,12 +71,15 @@ void PeriodicProber::send_probe_request(const Request& request) {
   http::append_field(sent.fields, "Connection", "close");
   http::append_field(sent.fields, "User-Agent", context_.agent);
   if (request.is_direct) http::append_field(sent.fields, "If-Match", "*");
-  sent.timeout_ms = timeout_ms_;
+  if (request.padding_bytes > 0)
+    http::append_field(sent.fields, "Meridian-Padding", std::string(request.padding_bytes, 'x'));
+  sent.timeout_ms = context_.rules.timeout_ms + request.extra_ms;
   http::HttpClient::StreamHandlers handlers;
   handlers.on_head = [this](const http::ResponseHead& head) { on_response_head(head); };
-  handlers.on_bytes = [](std::string_view) {};
+  handlers.on_bytes = [this](std::string_view bytes) { on_body_bytes(bytes); };
   handlers.on_end = [this](const Result<void>& end) {
-    if (!end && !response_) on_failure(end.error());
+    if (!end && (!response_ || body_.size() < max_body_bytes_)) return on_failure(end.error());
+    finish_.schedule();
   };
   operation_ = client_->send_streaming(std::move(sent), std::move(handlers));
 }
@@ -77,6 +87,8 @@ void PeriodicProber::send_probe_request(const Request& request) {
 void PeriodicProber::on_response_head(const http::ResponseHead& head) {
   Response& response = response_.emplace(Response());
   response.probe.status = head.status;
+  const std::int64_t now_ms = context_.loop.clock().mono_ms();
+  response.probe.latency_ms = now_ms - *began_ms_;
   response.advertises_http3 = advertised_http3_port(head).has_value();
   if (const http::Field* const field = head.fields.find(wire::EdgeHealthHeader::kField))
     response.condition = wire::parse_edge_condition(field->value);
@@ -88,22 +100,31 @@ void PeriodicProber::on_response_head(const http::ResponseHead& head) {
   response.is_cached = status != nullptr ? status_contains("; hit") || status_contains("fwd=stale")
                                          : age != nullptr && age->value != "0";
   response.is_local = !response.is_cached && status != nullptr && !status_contains("fwd=");
-  finish_.schedule();
+  if (max_body_bytes_ == 0 || now_ms > deadline_ms_ + kProcessPauseThresholdMs) return finish_.schedule();
+  deadline_ms_ = now_ms + context_.rules.timeout_ms;
+  body_timer_.arm(context_.rules.timeout_ms);
+}
+
+void PeriodicProber::on_body_bytes(std::string_view bytes) {
+  body_ += bytes.substr(0, max_body_bytes_ - body_.size());
+  if (body_.size() == max_body_bytes_) finish_.schedule();
 }
 
 void PeriodicProber::on_failure(const Error& error) {
   Response& response = response_.emplace(Response());
   response.probe.why = error.context;
+  response.probe.latency_ms = context_.loop.clock().mono_ms() - *began_ms_;
   response.is_allowed = error.code != ErrorCode::kRefused;
   finish_.schedule();
 }
 
 void PeriodicProber::finish_probe() {
+  body_timer_.cancel();
   operation_.reset();
   client_.reset();
   Response response = *std::exchange(response_, std::nullopt);
-  response.probe.latency_ms = context_.loop.clock().mono_ms() - *began_ms_;
-  if (response.probe.latency_ms <= timeout_ms_ + kProcessPauseThresholdMs) callbacks_.done(response);
+  response.body = std::exchange(body_, {});
+  if (context_.loop.clock().mono_ms() <= deadline_ms_ + kProcessPauseThresholdMs) callbacks_.done(response);
   is_running_ = false;
   schedule_next_probe(callbacks_.pause_ms());
 }

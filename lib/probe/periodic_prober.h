@@ -10,6 +10,7 @@
 #include "lib/http/endpoints/client.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/net/socket/connect.h"
+#include "lib/net/tls/certificate_inspector.h"
 #include "lib/wire/edge_condition.h"
 
 namespace meridian::probe {
@@ -19,8 +20,7 @@ struct SharedProbeSettings {
   EventLoop& loop;
   std::string agent;                      // User-Agent value, which identifies probes in the logs of proxies
   std::shared_ptr<TlsClientContext> tls;  // TLS context that accepts every certificate
-  std::shared_ptr<TlsClientContext>
-      date_checking_tls;  // TLS context that checks only a certificate's validity period
+  std::shared_ptr<const CertificateInspector> inspector;  // nullptr in a fleet without https addresses
   std::shared_ptr<Resolver> resolver = {};
   health::HealthCheckRules rules = {};
   bool probes_quic = false;  // true if addresses that advertise HTTP/3 are probed by UDP too
@@ -29,25 +29,29 @@ struct SharedProbeSettings {
 // Returns the IP address, without brackets, or the host name of a URL.
 std::string url_host(const std::string& url);
 
-// Sends GET probes periodically, each on a new connection, and reads only the response head. Runs on one
-// loop.
+// Sends GET probes periodically, each on a new connection. Runs on one loop.
 class PeriodicProber {
  public:
   struct Request {
     std::string url;   // scheme, address and port
     std::string host;  // Host header value
 
-    // If not empty, this name is sent by SNI, and the certificate must be within its validity period.
-    std::string server_name = {};
+    std::string server_name = {};  // sent by SNI, unless it is empty
     std::string target = "/";
     std::int64_t extra_ms = 0;  // extra time added to the probe timeout
 
     // If true, the edge must fetch from the origin directly, bypassing peers and the shield, as it does for
     // uncacheable requests.
     bool is_direct = false;
+    std::size_t padding_bytes = 0;  // size of a header field without meaning
+    // The body is read to its end, or until it has this size. It has a timeout of its own, and a response
+    // whose body stalls counts as none.
+    std::size_t max_body_bytes = 0;
+    std::shared_ptr<TlsClientContext> tls = {};  // replaces the shared context
   };
   struct Response {
-    health::ProbeResult probe;
+    health::ProbeResult probe;  // the latency is that of the head
+    std::string body;
     bool is_allowed = true;  // false if the observer may not connect to the address
     bool is_cached = false;
     bool is_local = false;  // true if the edge generated the response itself, such as a redirect
@@ -72,6 +76,7 @@ class PeriodicProber {
   void start_probe();
   void send_probe_request(const Request& request);
   void on_response_head(const http::ResponseHead& head);
+  void on_body_bytes(std::string_view bytes);
   void on_failure(const Error& error);
   void finish_probe();
   void schedule_next_probe(std::int64_t pause_ms);
@@ -86,7 +91,10 @@ class PeriodicProber {
   bool is_running_ = false;
   std::optional<Response> response_;
   std::optional<std::int64_t> began_ms_;
-  std::int64_t timeout_ms_ = 0;  // timeout of the running request
+  std::int64_t deadline_ms_ = 0;  // monotonic time by which the head, or then the body, must have arrived
+  std::size_t max_body_bytes_ = 0;
+  std::string body_;
+  Timer body_timer_;
   DeferredCall finish_;
   Timer timer_;
 };

@@ -6,6 +6,7 @@
 
 #include "lib/http/url/authority.h"
 #include "lib/http/url/url_parts.h"
+#include "lib/probe/periodic_prober.h"
 
 namespace meridian::probe {
 namespace {
@@ -17,6 +18,13 @@ std::string replace_url_host(const std::string& address, std::string_view url) {
   std::string_view host, port;
   if (!parts.is_bare_origin() || !http::split_authority(parts.authority, host, port)) return {};
   return std::string(parts.scheme) + "://" + address + (port.empty() ? "" : ":" + std::string(port));
+}
+
+std::string scheme_and_port(std::string_view url) {
+  const http::UrlParts parts = http::split_url(url);
+  std::string_view host, port;
+  if (!http::split_authority(parts.authority, host, port)) return {};
+  return std::string(parts.scheme).append(!port.empty() ? port : parts.scheme == "https" ? "443" : "80");
 }
 
 }  // namespace
@@ -37,6 +45,27 @@ std::vector<std::string> region_probe_urls(const std::vector<std::string>& edges
     }
   }
   return urls;
+}
+
+std::set<std::string> required_probe_urls(const std::vector<std::string>& urls,
+                                          const std::vector<std::vector<std::string>>& edges) {
+  using PortsByHost = std::map<std::string, std::set<std::string>>;  // the host "" stands for any
+  PortsByHost common;
+  for (const std::vector<std::string>& declared : edges) {
+    PortsByHost own;
+    for (const std::string& url : declared) {
+      for (const std::string& host : {url_host(url), std::string()}) own[host].insert(scheme_and_port(url));
+    }
+    for (const auto& entry : own)
+      std::erase_if(common.insert(entry).first->second,
+                    [&](const std::string& port) { return !entry.second.contains(port); });
+  }
+  std::set<std::string> required;
+  for (const std::string& url : urls) {
+    const std::string host = url_host(url);
+    if (common[common.contains(host) ? host : ""].contains(scheme_and_port(url))) required.insert(url);
+  }
+  return required;
 }
 
 }  // namespace meridian::probe

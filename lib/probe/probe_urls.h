@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,12 @@ namespace meridian::probe {
 std::vector<std::string> region_probe_urls(const std::vector<std::string>& edges,
                                            const std::vector<SocketAddress>& region,
                                            const std::vector<std::string>& host_names = {});
+
+// Returns those of a region's `urls` that must answer for their address to serve: the ports that every edge
+// behind the address declares. These are the edges that declare the address itself, or else all. `edges` has
+// the URLs of each edge of the region.
+std::set<std::string> required_probe_urls(const std::vector<std::string>& urls,
+                                          const std::vector<std::vector<std::string>>& edges);
 
 // Returns the region's addresses from the map, or an empty list if it has no entry.
 template <class Address>

@@ -1,6 +1,7 @@
 #include "lib/probe/region_observer.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -16,17 +17,36 @@ constexpr std::uint64_t kProbesBeforeWarning = 10;
 
 using Addresses = std::map<std::string, std::vector<std::string>>;  // URLs by region
 
-// Returns the regions that node `self` probes: its own and those assigned to it.
-std::vector<std::string> regions_probed_by_node(const std::string& self,
-                                                const std::vector<health::HealthObserverCandidate>& nodes,
-                                                const Addresses& regions) {
+// Returns the URLs of every region that has edges or addresses. DNS cannot send clients to another port, so a
+// region whose edges have declared none, or have not joined, is probed at the ports of the other regions.
+Addresses probe_urls_by_region(const ObserverConfig& config) {
+  Addresses addresses;
+  std::vector<std::string> of_fleet;
+  for (const ObservedEdge& edge : config.edges) {
+    std::ranges::copy(edge.addresses, std::back_inserter(addresses[edge.region]));
+    std::ranges::copy(edge.addresses, std::back_inserter(of_fleet));
+  }
+  for (const auto& [region, listed] : config.region_addresses) addresses.try_emplace(region);
+  for (const auto& [region, listed] : config.region_host_names) addresses.try_emplace(region);
+  for (auto& [region, urls] : addresses) {
+    const std::vector<SocketAddress> listed = find_region_addresses(config.region_addresses, region);
+    const std::vector<std::string> names = find_region_addresses(config.region_host_names, region);
+    if (!listed.empty() || !names.empty())
+      urls = region_probe_urls(urls.empty() ? of_fleet : urls, listed, names);
+  }
+  return addresses;
+}
+
+// Returns the regions that are assigned to `self`, and `own_region`.
+std::vector<std::string> regions_probed_by(const std::string& self, const std::string& own_region,
+                                           const std::vector<health::HealthObserverCandidate>& nodes,
+                                           const Addresses& regions) {
   const health::ObserverAssignment observers(nodes);
   std::vector<std::string> seen;
   for (const auto& [region, addresses] : regions) {
     const std::vector<std::string> chosen = observers.observers_for_region(region);
-    const bool is_own =
-        std::find(nodes.begin(), nodes.end(), health::HealthObserverCandidate{self, region}) != nodes.end();
-    if (is_own || std::find(chosen.begin(), chosen.end(), self) != chosen.end()) seen.push_back(region);
+    if (region == own_region || std::find(chosen.begin(), chosen.end(), self) != chosen.end())
+      seen.push_back(region);
   }
   return seen;
 }
@@ -48,10 +68,6 @@ Result<std::unique_ptr<RegionHealthObserver>> RegionHealthObserver::create(Depen
   auto tls = TlsClientContext::create(options);
   if (!tls) return Failure(tls.error());
   observer->context_.tls = *std::move(tls);
-  options.verify_dates = true;
-  auto dated_tls = TlsClientContext::create(options);
-  if (!dated_tls) return Failure(dated_tls.error());
-  observer->context_.date_checking_tls = *std::move(dated_tls);
   observer->resolver_ = Resolver::create(observer->parts_.loop, {});
   return observer;
 }
@@ -67,8 +83,9 @@ RegionHealthObserver::RegionProbers RegionHealthObserver::create_probers(const s
     parts_.probed();
   };
   auto sites = std::make_unique<SiteFaultMonitor>(context_, region, parts_.probed);
-  const auto answered = [&sites = *sites](const std::string& url, const wire::EdgeHealthHeader& condition) {
-    sites.on_probe_response(url, condition);
+  const auto answered = [&sites = *sites](const std::string& url, const wire::EdgeHealthHeader& condition,
+                                          const std::optional<HostFilter>& hosts) {
+    return sites.on_probe_response(url, condition, hosts);
   };
   return {std::move(sites),
           std::make_unique<RegionProber>(context_, RegionProber::Callbacks{probed, not_allowed, answered})};
@@ -86,23 +103,18 @@ void RegionHealthObserver::warn_if_never_reached(const std::string& region) cons
 
 void RegionHealthObserver::configure(const ObserverConfig& config) {
   std::vector<health::HealthObserverCandidate> members;
-  Addresses addresses;
+  std::map<std::string, std::vector<std::vector<std::string>>> declared;  // the URLs of each edge, by region
   for (const ObservedEdge& edge : config.edges) {
     members.push_back({edge.name, edge.region});
-    std::vector<std::string>& all = addresses[edge.region];
-    all.insert(all.end(), edge.addresses.begin(), edge.addresses.end());
+    declared[edge.region].push_back(edge.addresses);
   }
-  for (auto& [region, urls] : addresses) {
-    urls = region_probe_urls(urls, find_region_addresses(config.region_addresses, region),
-                             find_region_addresses(config.region_host_names, region));
-  }
+  Addresses addresses = probe_urls_by_region(config);
   is_node_ = !config.nodes.empty();
-  const std::vector<std::string> regions =
-      is_node_ ? regions_probed_by_node(parts_.self, config.nodes, addresses)
-               : health::ObserverAssignment(members).regions_observed_by(parts_.self);
   for (const health::HealthObserverCandidate& node : config.nodes) {
     if (node.name == parts_.self) own_region_ = node.region;
   }
+  const std::vector<std::string> regions =
+      regions_probed_by(parts_.self, own_region_, is_node_ ? config.nodes : members, addresses);
   context_.resolver = std::make_shared<FilteringResolver>(*resolver_, config.address_rules);
   context_.rules = config.rules;
   context_.probes_quic = !is_node_;  // Only the reports of edges carry problems.
@@ -115,7 +127,8 @@ void RegionHealthObserver::configure(const ObserverConfig& config) {
     const bool is_new = watches.addresses == nullptr;
     if (is_new) watches = create_probers(region);
     watches.sites->configure(directory, addresses[region]);
-    watches.addresses->set_urls(std::move(addresses[region]));
+    load_inspector_if_needed(addresses[region]);
+    watches.addresses->set_urls(addresses[region], required_probe_urls(addresses[region], declared[region]));
     // Probe a new region at once, because a name server answers no DNS queries until its first probe results
     // are in.
     if (is_new && is_node_) watches.addresses->expedite_all_probes();
@@ -123,6 +136,15 @@ void RegionHealthObserver::configure(const ObserverConfig& config) {
   std::erase_if(probers_by_region_, [&](const auto& each) { return !watched.contains(each.first); });
   if (parts_.lost_requests && !requests_timer_.is_armed())
     requests_timer_.arm(context_.rules.interval_ms / 4);
+}
+
+// Reading the system's CAs takes tens of milliseconds, which a fleet without TLS does not spend.
+void RegionHealthObserver::load_inspector_if_needed(const std::vector<std::string>& urls) {
+  const auto is_https = [](const std::string& url) { return url.starts_with("https:"); };
+  if (context_.inspector != nullptr || std::ranges::none_of(urls, is_https)) return;
+  auto made = CertificateInspector::create("");
+  if (!made) return parts_.logger.error("cannot compare certificates: " + made.error().context);
+  context_.inspector = *std::move(made);
 }
 
 void RegionHealthObserver::probe_early_if_requests_failed() {

@@ -71,6 +71,7 @@ class RegionHealthObserver {
     std::unique_ptr<RegionProber> addresses;
   };
   explicit RegionHealthObserver(Dependencies parts);
+  void load_inspector_if_needed(const std::vector<std::string>& urls);
   void probe_early_if_requests_failed();
   RegionProbers create_probers(const std::string& region);
   void warn_if_never_reached(const std::string& region) const;

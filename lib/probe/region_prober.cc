@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "lib/base/hash.h"
-#include "lib/probe/observed_host.h"
+#include "lib/probe/probe_answer.h"
 #include "lib/probe/quic_port_monitor.h"
 
 namespace meridian::probe {
@@ -17,9 +17,25 @@ struct RegionProber::Target {
   health::ProbeState probes;
   std::size_t current = 0;
   bool is_draining = false;
-  bool is_allowed = true;
+  bool is_evidence = true;  // false if the last probe says nothing about the edges behind the URL
+  bool is_required = false;
+  bool accepts_padding = true;
+  unsigned small_left = 0;  // small probes before the next large one
+  unsigned large_left = 1;  // large probes that must be answered before small ones resume
   std::unique_ptr<PeriodicProber> loop = {};
   std::unique_ptr<QuicPortMonitor> quic = {};  // set while the current URL advertises HTTP/3
+
+  // A large probe that gets no answer is repeated, so that small ones cannot hide the failure.
+  void choose_next_size(bool was_answered, unsigned rise) {
+    if (small_left > 0) {
+      --small_left;
+    } else if (!was_answered) {
+      large_left = rise;
+    } else if (--large_left == 0) {
+      small_left = kProbesPerLarge - 1;
+      large_left = 1;
+    }
+  }
 };
 
 RegionProber::RegionProber(const SharedProbeSettings& context, Callbacks callbacks)
@@ -27,7 +43,7 @@ RegionProber::RegionProber(const SharedProbeSettings& context, Callbacks callbac
 
 RegionProber::~RegionProber() = default;
 
-void RegionProber::set_urls(std::vector<std::string> urls) {
+void RegionProber::set_urls(std::vector<std::string> urls, const std::set<std::string>& required) {
   // Sort the URLs by hash before grouping them. Adjacent addresses often fail together, so each group should
   // get unrelated addresses.
   std::sort(urls.begin(), urls.end(), [](const std::string& a, const std::string& b) {
@@ -42,6 +58,7 @@ void RegionProber::set_urls(std::vector<std::string> urls) {
                                    [&](const auto& target) { return target && target->urls == group; });
     targets_.push_back(kept != before.end() ? std::move(*kept) : make_probe_target(std::move(group)));
     targets_.back()->probes.set_rules(context_.rules);
+    targets_.back()->is_required = required.contains(targets_.back()->urls.front());
   }
 }
 
@@ -57,7 +74,12 @@ std::unique_ptr<RegionProber::Target> RegionProber::make_probe_target(std::vecto
   PeriodicProber::Callbacks callbacks{
       .next =
           [&target] {
-            return PeriodicProber::Request{target.urls[target.current], std::string(kHealthProbeHost)};
+            return PeriodicProber::Request{
+                .url = target.urls[target.current],
+                .host = std::string(kHealthProbeHost),
+                .target = std::string(target.small_left > 0 ? kSmallProbeTarget : kLargeProbeTarget),
+                .padding_bytes = target.accepts_padding ? kFullPacketBytes : 0,
+                .max_body_bytes = 2 * HostFilter::kBytes};
           },
       .done = [this, &target](const PeriodicProber::Response& response) { on_response(target, response); },
       .pause_ms = [&target] { return target.probes.probe_interval_ms(); }};
@@ -69,17 +91,34 @@ void RegionProber::expedite_all_probes() {
   for (const auto& target : targets_) target->loop->expedite_next_probe();
 }
 
+// Load balancers often redirect plain HTTP themselves. The https port then speaks for the address.
+bool RegionProber::is_redirect_to_probed_port(const Target& target, int status) const {
+  return status / 100 == 3 && target.urls[target.current].starts_with("http:") &&
+         std::ranges::any_of(targets_, [&](const auto& other) {
+           return other->host == target.host && other->urls.front().starts_with("https:");
+         });
+}
+
 void RegionProber::on_response(Target& target, const PeriodicProber::Response& response) {
-  const health::ProbeResult& probe = response.probe;
+  health::ProbeResult probe = response.probe;
   const std::string& url = target.urls[target.current];
+  // `limits.header` may be smaller than a packet.
+  if (probe.status == 431 && std::exchange(target.accepts_padding, false)) return;
+  target.is_evidence = response.is_allowed && !is_redirect_to_probed_port(target, probe.status);
+  ProbeAnswer answer = probe.status == 0 ? ProbeAnswer() : parse_probe_answer(probe.status, response.body);
+  if (!answer.absence.empty()) probe = {0, probe.latency_ms, url + ": " + answer.absence};
+  // An older edge does not list its hosts.
+  if (probe.status == 200 && target.small_left == 0 && !answer.hosts)
+    answer.hosts.emplace().add_all_patterns();
+  target.choose_next_size(probe.status != 0, context_.rules.rise);
   const bool is_good = probe.status != 0 && probe.status < 500;
   if (!is_good) target.current = (target.current + 1) % target.urls.size();
-  target.is_allowed = response.is_allowed;
   if (!context_.probes_quic || !is_good || !response.advertises_http3 || response.condition.is_draining)
     target.quic.reset();
   else if (target.quic == nullptr)
     start_quic_probes(target, url);
   if (!response.is_allowed) return callbacks_.not_allowed(probe.why);
+  if (!target.is_evidence) return;
   ++(is_good ? counts_.answered : probe.status == 0 ? counts_.silent : counts_.failed);
   const bool was_in_doubt = target.probes.do_probes_contradict_state();
   target.probes.record_probe(probe);
@@ -87,7 +126,8 @@ void RegionProber::on_response(Target& target, const PeriodicProber::Response& r
   if (probe.status != 0) target.is_draining = response.condition.is_draining;
   // Probe the other addresses early, to see whether the change affects the whole region.
   if (!was_in_doubt && target.probes.do_probes_contradict_state()) expedite_all_probes();
-  if (is_good) callbacks_.answered(url, response.condition);
+  if (is_good && callbacks_.answered(url, response.condition, answer.hosts))
+    target.small_left = std::min(target.small_left, 2U);
   callbacks_.probed();
 }
 
@@ -110,7 +150,8 @@ std::optional<RegionProber::BlockedQuicPort> RegionProber::blocked_quic_port() c
 std::vector<health::AddressProbeResults> RegionProber::address_probe_results() const {
   std::vector<health::AddressProbeResults> readings;
   for (const auto& target : targets_) {
-    if (target->is_allowed) readings.push_back({target->host, &target->probes, target->is_draining});
+    if (target->is_evidence)
+      readings.push_back({target->host, &target->probes, target->is_draining, target->is_required});
   }
   return readings;
 }

@@ -4,28 +4,35 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "lib/health/address_summary.h"
+#include "lib/probe/host_filter.h"
 #include "lib/probe/periodic_prober.h"
 
 namespace meridian::probe {
 
 // Probes every address of one region as a client would connect: on a new connection, with TLS for https URLs.
-// The probe does not depend on any site. Runs on one loop.
+// Requests and responses fill a packet, and some responses are large (probe_answer.h). Runs on one loop.
 class RegionProber {
  public:
   // Maximum number of URLs probed concurrently. If a region has more, each prober gets several URLs, and
   // moves on to the next when its current URL fails.
   static constexpr std::size_t kMaxProbed = 64;
+  // One of this many probes of a healthy URL asks for the large response.
+  static constexpr unsigned kProbesPerLarge = 10;
 
   struct Callbacks {
     std::function<void()> probed;  // called after each probe
 
     // Called when the address rules forbid connecting to an address.
     std::function<void(const std::string& why)> not_allowed;
-    std::function<void(const std::string& url, const wire::EdgeHealthHeader&)> answered;
+    // Receives the edge's hosts after a large probe. Returns true if it needs them again soon.
+    std::function<bool(const std::string& url, const wire::EdgeHealthHeader&,
+                       const std::optional<HostFilter>&)>
+        answered;
   };
   struct ProbeCounts {
     std::uint64_t answered = 0;
@@ -44,7 +51,8 @@ class RegionProber {
   RegionProber& operator=(const RegionProber&) = delete;
 
   // Sets the URLs and applies the context's rules. Unchanged URLs keep their probe history.
-  void set_urls(std::vector<std::string> urls);
+  // For `required`, see required_probe_urls().
+  void set_urls(std::vector<std::string> urls, const std::set<std::string>& required = {});
   // Probes all addresses soon, because another request to the region has failed.
   void expedite_all_probes();
 
@@ -60,6 +68,7 @@ class RegionProber {
  private:
   struct Target;
   std::unique_ptr<Target> make_probe_target(std::vector<std::string> urls);
+  bool is_redirect_to_probed_port(const Target& target, int status) const;
   void on_response(Target& target, const PeriodicProber::Response& response);
   void start_quic_probes(Target& target, const std::string& url);
 

@@ -86,7 +86,8 @@ PeriodicProber::Request SiteFaultCheck::build_probe_request(const std::string& u
 std::optional<std::string> SiteFaultCheck::failure_reason(const PeriodicProber::Response& response) {
   const health::ProbeResult& probe = response.probe;
   if (probe.status == 0) return "no answer: " + probe.why;
-  if (probe.status >= 500) return "status " + std::to_string(probe.status);
+  const bool must_succeed = site_.must_path_succeed && !should_use_random_path() && !response.is_local;
+  if (probe.status >= (must_succeed ? 400 : 500)) return "status " + std::to_string(probe.status);
   if (should_use_random_path()) return "";
   cached_in_a_row_ = response.is_cached ? cached_in_a_row_ + 1 : 0;
   return response.is_cached ? std::nullopt : std::optional<std::string>("");

@@ -1,9 +1,8 @@
 #include "lib/probe/site_fault_monitor.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
-
-#include "lib/probe/observed_host.h"
 
 namespace meridian::probe {
 namespace {
@@ -12,45 +11,15 @@ namespace {
 // evicted its check.
 constexpr std::int64_t kEvictedIntervals = 60;
 
-bool may_serve(const health::SiteProbeSettings& site, const std::string& region) {
-  return site.regions.empty() ||
-         std::find(site.regions.begin(), site.regions.end(), region) != site.regions.end();
-}
-
-// Returns true if the probe failed because the certificate has expired or is not yet valid. Matches the
-// messages of OpenSSL's X509_verify_cert_error_string().
-bool is_out_of_date(const health::ProbeResult& probe) {
-  return probe.why.find("certificate has expired") != std::string::npos ||
-         probe.why.find("certificate is not yet valid") != std::string::npos;
+// Keeps one fault for each address and site.
+void erase_repeated_faults(std::vector<wire::AddressFault>& faults) {
+  std::set<std::pair<std::string, std::string>> seen;
+  std::erase_if(faults, [&seen](const wire::AddressFault& each) {
+    return !seen.emplace(each.address, each.site).second;
+  });
 }
 
 }  // namespace
-
-ProbedSiteIndex::ProbedSiteIndex(std::shared_ptr<const Sites> sites, Urls urls)
-    : sites_(sites != nullptr ? std::move(sites) : std::make_shared<const Sites>()), urls_(std::move(urls)) {
-  for (const health::SiteProbeSettings& site : *sites_) {
-    for (const std::uint64_t host_hash : site.host_hashes) by_host_hash_.emplace(host_hash, &site);
-  }
-}
-
-const health::SiteProbeSettings* ProbedSiteIndex::find_by_host_hash(std::uint64_t host_hash) const {
-  const auto found = by_host_hash_.find(host_hash);
-  return found == by_host_hash_.end() ? nullptr : found->second;
-}
-
-std::vector<std::string> ProbedSiteIndex::urls_serving_site(const health::SiteProbeSettings& site,
-                                                            const std::string& last) const {
-  std::vector<std::string> all;
-  for (std::size_t round = 0, before = SIZE_MAX; all.size() != before; ++round) {
-    before = all.size();
-    for (const auto& [region, urls] : urls_) {
-      if (region != last && round < urls.size() && may_serve(site, region)) all.push_back(urls[round]);
-    }
-  }
-  if (const auto own = urls_.find(last); own != urls_.end() && may_serve(site, last))
-    all.insert(all.end(), own->second.begin(), own->second.end());
-  return all;
-}
 
 SiteFaultMonitor::SiteFaultMonitor(const SharedProbeSettings& context, std::string region,
                                    std::function<void()> changed)
@@ -70,30 +39,17 @@ void SiteFaultMonitor::configure(std::shared_ptr<const ProbedSiteIndex> director
   }
 }
 
-void SiteFaultMonitor::on_probe_response(const std::string& url, const wire::EdgeHealthHeader& condition) {
-  const auto [found, is_new] = endpoints_.try_emplace(url);
-  if (is_new && url.starts_with("https:")) start_certificate_probes(url, found->second);
+bool SiteFaultMonitor::on_probe_response(const std::string& url, const wire::EdgeHealthHeader& condition,
+                                         const std::optional<HostFilter>& hosts) {
+  Endpoint& endpoint = endpoints_[url];
+  if (endpoint.certificates == nullptr && context_.inspector != nullptr && url.starts_with("https:"))
+    endpoint.certificates =
+        std::make_unique<CertificateComparison>(context_, directory_, region_, url, changed_);
+  if (endpoint.certificates != nullptr) endpoint.certificates->on_probe_response(condition);
+  if (hosts) endpoint.missing.compare(*directory_, region_, *hosts, condition.is_detached);
   std::erase_if(checks_, [](const auto& each) { return !each.second->expire_suspect_urls(); });
   for (const std::uint64_t host_hash : condition.failing_sites) mark_site_suspect(host_hash, url);
-}
-
-// Checks one site's certificate per interval. The request is a normal health probe; only the SNI name belongs
-// to the site.
-void SiteFaultMonitor::start_certificate_probes(const std::string& url, Endpoint& endpoint) {
-  const auto next = [this, url, &endpoint]() -> std::optional<PeriodicProber::Request> {
-    const ProbedSiteIndex::Sites& sites = directory_->sites();
-    if (sites.empty()) return std::nullopt;
-    const health::SiteProbeSettings& site = sites[endpoint.next_site++ % sites.size()];
-    if (!may_serve(site, region_)) return std::nullopt;
-    endpoint.checked_token = site.host_hashes.front();
-    return PeriodicProber::Request{url, std::string(kHealthProbeHost), site.host};
-  };
-  const auto done = [this, url, &endpoint](const PeriodicProber::Response& response) {
-    if (is_out_of_date(response.probe)) mark_site_suspect(endpoint.checked_token, url);
-  };
-  endpoint.certificates = std::make_unique<PeriodicProber>(
-      context_, PeriodicProber::Callbacks{next, done, [this] { return context_.rules.interval_ms; }},
-      context_.rules.interval_ms / 2);
+  return endpoint.missing.lacks_any_site();
 }
 
 // Returns true if another site check can be added. If kMaxChecked checks are running, first tries to evict
@@ -111,7 +67,7 @@ bool SiteFaultMonitor::try_free_site_check_slot() {
 
 void SiteFaultMonitor::mark_site_suspect(std::uint64_t host_hash, const std::string& url) {
   const health::SiteProbeSettings* const site = directory_->find_by_host_hash(host_hash);
-  if (site == nullptr || !may_serve(*site, region_)) return;
+  if (site == nullptr || !site->may_be_served_from(region_)) return;
   auto check = checks_.find(site->host_hashes.front());
   if (check == checks_.end()) {
     const std::int64_t oldest_ms =
@@ -128,6 +84,10 @@ void SiteFaultMonitor::mark_site_suspect(std::uint64_t host_hash, const std::str
 std::vector<wire::AddressFault> SiteFaultMonitor::faults() const {
   std::vector<wire::AddressFault> faults;
   for (const auto& [host_hash, check] : checks_) check->append_address_faults(faults);
+  for (const auto& [url, endpoint] : endpoints_) {
+    if (endpoint.certificates != nullptr) endpoint.certificates->append_faults(faults);
+  }
+  erase_repeated_faults(faults);
   std::map<std::string, std::size_t> sites_by_address;
   for (const wire::AddressFault& fault : faults) ++sites_by_address[fault.address];
   for (const auto& [address, sites] : sites_by_address) {
@@ -135,6 +95,10 @@ std::vector<wire::AddressFault> SiteFaultMonitor::faults() const {
     faults.push_back({address, "", wire::AddressFaultState::kFailing,
                       "all " + std::to_string(sites) + " checked sites fail here, and work elsewhere"});
   }
+  for (const auto& [url, endpoint] : endpoints_) {
+    if (endpoint.missing.lacks_any_site()) endpoint.missing.append_faults(url_host(url), faults);
+  }
+  erase_repeated_faults(faults);
   return faults;
 }
 

@@ -11,14 +11,16 @@ namespace meridian::wire {
 // The value of the header field with which an edge answers a probe. The field is absent if there is nothing
 // to report.
 //
-//   Meridian-Condition: draining 9f3a6c0d1e2b4a57
+//   Meridian-Condition: draining detached 9f3a6c0d1e2b4a57 tls=51c2e07ab9d4f863
 struct EdgeHealthHeader {
   static constexpr std::string_view kField = "Meridian-Condition";
   static constexpr std::size_t kMaxSites = 8;
 
   bool is_draining = false;
   std::vector<std::uint64_t>
-      failing_sites;  // hashes (config::site_host_hash) of sites with many 5xx responses
+      failing_sites;         // hashes (config::site_host_hash) of sites with many 5xx responses
+  bool is_detached = false;  // true if no control plane keeps the edge's configuration up to date now
+  std::uint64_t uncertified_host = 0;  // hash of a host whose client has just got no valid certificate, or 0
   bool operator==(const EdgeHealthHeader&) const = default;
 };
 

@@ -12,6 +12,7 @@ tests:
       - { series: 'meridian_control_problem_start_timestamp_seconds{instance="c1",kind="name-servers-dead",severity="critical"}', values: '100x130' }
       - { series: 'meridian_control_problem_start_timestamp_seconds{instance="c1",kind="name-server-dead",severity="warning"}', values: '100x130' }
       - { series: 'meridian_control_problem_start_timestamp_seconds{instance="c1",kind="http3-unreachable",severity="warning"}', values: '100x130' }
+      - { series: 'meridian_control_problem_start_timestamp_seconds{instance="c1",kind="no-healthy-address",severity="critical"}', values: '100x130' }
       - { series: 'meridian_control_problem_start_timestamp_seconds{instance="c1",kind="check-failed",severity="critical"}', values: '100x130' }
       - { series: 'meridian_control_problem_start_timestamp_seconds{instance="c1",kind="no-certificate",severity="critical"}', values: '100x130' }
       - { series: 'meridian_control_problem_start_timestamp_seconds{instance="c1",kind="host-not-served",severity="critical"}', values: '100x130' }
@@ -31,6 +32,7 @@ tests:
           - { labels: '{alertname="MeridianNameServersDead",severity="page"}', value: 1 }
           - { labels: '{alertname="MeridianNameServerDead",severity="ticket"}', value: 1 }
           - { labels: '{alertname="MeridianQuicUnreachable",severity="ticket"}', value: 1 }
+          - { labels: '{alertname="MeridianNoHealthyAddress",severity="page"}', value: 1 }
           - { labels: '{alertname="MeridianCheckFails",severity="page"}', value: 1 }
           - { labels: '{alertname="MeridianNoCertificate",severity="page"}', value: 1 }
           - { labels: '{alertname="MeridianHostNotServed",severity="page"}', value: 1 }

@@ -134,7 +134,7 @@ bool EdgeAdmissionPolicy::may_replace(const EdgeRecord& edge, const std::string&
 std::vector<std::string> EdgeAdmissionPolicy::usable_addresses(
     const wire::EdgeDeclaration& declaration) const {
   std::vector<std::string> urls = declaration.addresses;
-  if (settings_.has_acme)
+  if (settings_.has_certificates)
     urls.insert(urls.end(), declaration.acme_addresses.begin(), declaration.acme_addresses.end());
   return urls;
 }

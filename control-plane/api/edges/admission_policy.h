@@ -20,7 +20,7 @@ namespace meridian::control {
 struct AdmissionSettings {
   std::uint64_t version = 0;  // 0 if the fleet has no configuration
   std::map<std::string, std::vector<SocketAddress>> region_addresses = {};
-  bool has_acme = false;
+  bool has_certificates = false;  // true if the fleet configuration has `acme` or `certificates`
 };
 
 // An edge that asks to join, with the credentials that it has proven.

@@ -312,7 +312,7 @@ void JoinRoutes::declare_addresses(const ApiRequest& request) {
       return {std::nullopt, "edge", make_edge_left_payload(*decision->to_evict)};
     const AdmissionRecord* const admission = state.joins().find_admission(name);
     const bool awaits_acme =
-        admission != nullptr && !settings_.has_acme && !joining.declaration.acme_addresses.empty();
+        admission != nullptr && !settings_.has_certificates && !joining.declaration.acme_addresses.empty();
     std::string text;
     wire::JsonWriter writer(text);
     writer.begin_object()

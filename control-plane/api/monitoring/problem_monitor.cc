@@ -96,6 +96,11 @@ std::vector<FleetProblem> ProblemMonitor::detect_problems(std::vector<ReportingE
   const auto append = [&found](std::vector<FleetProblem> more) {
     std::move(more.begin(), more.end(), std::back_inserter(found));
   };
+  std::map<std::string, wire::RegionHealthVerdict> verdicts;
+  for (const auto& [region, kept] : state.region_health_verdicts().verdicts_by_region())
+    verdicts.emplace(region, kept.verdict);
+  append(detect_address_problems(probed_, verdicts,
+                                 state.config_history().current_fleet_config().rollout() != nullptr));
   add_site_errors(found);
   append(clocks_.detect_wrong_clocks(log_.local_node_name(), edges));
   append(merge_reported_problems(edges));

@@ -13,6 +13,7 @@
 #include "control-plane/cluster/gone_edge_detector.h"
 #include "control-plane/leader/health_controller.h"
 #include "control-plane/log/tokens.h"
+#include "control-plane/problems/address_problems.h"
 #include "control-plane/problems/clock_skew_tracker.h"
 #include "control-plane/problems/fleet_diagnosis.h"
 #include "control-plane/problems/name_server_roster.h"
@@ -38,6 +39,7 @@ class ProblemMonitor final : private EdgeReportObserver {
   ProblemMonitor& operator=(const ProblemMonitor&) = delete;
 
   void set_origins(std::shared_ptr<const OriginsBySite> origins) { origins_ = std::move(origins); }
+  void set_probed_fleet(ProbedFleet fleet) { probed_ = std::move(fleet); }
   NameServerRoster& name_servers() { return name_servers_; }
 
   // Returns the diagnosis of the whole fleet, which is at most a second old.
@@ -70,6 +72,7 @@ class ProblemMonitor final : private EdgeReportObserver {
   const std::int64_t settled_ms_;  // end of the startup grace period
   bool is_settled_ = false;
   bool has_full_report_ = false;  // true if an edge may have left problems out of its report
+  ProbedFleet probed_;
   std::shared_ptr<const OriginsBySite> origins_ = std::make_shared<const OriginsBySite>();
   ClockSkewTracker clocks_;
   NameServerRoster name_servers_;

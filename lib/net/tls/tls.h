@@ -92,9 +92,6 @@ struct TlsClientOptions {
   // Pins a certificate by its SHA-256 fingerprint (64 hex digits). If the server's chain contains that
   // certificate, it is trusted as a CA. The server's name and validity period are still checked.
   std::string pin = {};
-  // If `verify` is false, still requires the server's certificate to be within its validity period. Disables
-  // session resumption, because a resumed handshake has no certificate.
-  bool verify_dates = false;
 };
 
 // TLS state shared by connections to origins: the trusted CAs, the client certificate, and a session cache

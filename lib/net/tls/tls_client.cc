@@ -129,11 +129,6 @@ class ClientContext final : public TlsClientContext {
       if (SSL_CTX_set_alpn_protos(context.get(), alpn->data(), static_cast<unsigned int>(alpn->size())) != 0)
         return make_tls_error("cannot set the ALPN names", ErrorSource::kEdge);
       SSL_CTX_set_app_data(context.get(), &owner);
-      if (!verify && options.verify_dates) {
-        SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
-        SSL_CTX_set_cert_verify_callback(context.get(), check_dates, nullptr);
-        return {};
-      }
       SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_CLIENT | SSL_SESS_CACHE_NO_INTERNAL);
       SSL_CTX_sess_set_new_cb(context.get(), on_session);
       return {};
@@ -184,17 +179,6 @@ class ClientContext final : public TlsClientContext {
     const X509* const certificate = SSL_SESSION_get0_peer(session);
     return certificate != nullptr &&
            x509_validity_period(certificate).is_near_expiry(system_clock().wall_ms());
-  }
-
-  // Returns 1 if the server's own certificate is within its validity period.
-  static int check_dates(X509_STORE_CTX* chain, void*) {
-    const X509* const certificate = X509_STORE_CTX_get0_cert(chain);
-    const bool has_expired = is_in_the_past(X509_get0_notAfter(certificate));
-    const ASN1_TIME* const start = X509_get0_notBefore(certificate);
-    if (!has_expired && ASN1_TIME_check(start) == 1 && is_in_the_past(start)) return 1;
-    X509_STORE_CTX_set_error(chain,
-                             has_expired ? X509_V_ERR_CERT_HAS_EXPIRED : X509_V_ERR_CERT_NOT_YET_VALID);
-    return 0;
   }
 
   // OpenSSL's new-session callback. Returns 1 if it took ownership of the session.

@@ -80,6 +80,18 @@ TEST_F(HealthStatusTest, FaultCountsForItsSiteAndAddressOnly) {
   EXPECT_EQ(status({.checked_addresses = {"lb.test"}}), HealthStatus::kAddressFailing);
 }
 
+TEST_F(HealthStatusTest, DefectOfAllAddressesHidesNoDrainAndNoWorseDefect) {
+  constexpr wire::AddressFaultState kFailing = wire::AddressFaultState::kFailing;
+  edge.region_host_names["us"] = {"us.test"};
+  set_verdict("us", wire::RegionHealthState::kUp, {{"us.test", "", kFailing}});
+  set_verdict("eu", wire::RegionHealthState::kDead);
+  EXPECT_EQ(status(), HealthStatus::kRegionDead);
+  set_verdict("eu", wire::RegionHealthState::kUp, {{"192.0.2.1", "", kFailing}, {"lb.test", "", kFailing}});
+  EXPECT_EQ(status(), HealthStatus::kLastResort);
+  change("region-drain", R"({"region":"eu","draining":true})");
+  EXPECT_EQ(status(), HealthStatus::kRegionDrained);
+}
+
 TEST(HostOfUrl, StripsSchemePortAndBrackets) {
   EXPECT_EQ(host_of_url("https://[2001:db8::1]:8443/"), "2001:db8::1");
   EXPECT_EQ(host_of_url("lb.test:80"), "lb.test");

@@ -45,6 +45,14 @@ TEST_F(LostRegionsTest, OnlyADeadRegionIsLost) {
   EXPECT_EQ(share(), 0);
 }
 
+TEST_F(LostRegionsTest, IllRegionIsNoShieldAndReturnsGradually) {
+  hear("eu", wire::RegionHealthState::kIll);
+  EXPECT_EQ(share(), 0);
+  hear("eu", wire::RegionHealthState::kUp);
+  EXPECT_NEAR(share(), 0.1, 1e-9);
+  EXPECT_EQ(sight->traffic_share(clock.mono_ms() + RegionAvailability::kRampUpMs), 1);
+}
+
 TEST_F(LostRegionsTest, ARegionThatIsBackGetsItsKeysBitByBit) {
   hear("eu", wire::RegionHealthState::kDead);
   hear("eu", wire::RegionHealthState::kUp);

@@ -7,8 +7,8 @@
 #include "config/derived/probed_sites.h"
 #include "lib/base/check.h"
 #include "lib/http/endpoints/server.h"
-#include "lib/probe/observed_host.h"
 #include "lib/probe/observer_thread.h"
+#include "lib/probe/probe_answer.h"
 #include "tests/health/simulated/failover/atlas.h"
 
 namespace meridian::partial {
@@ -82,19 +82,17 @@ class PartialWorld::Edge final : private http::ServerConnectionOwner {
     const Faults& faults = world_.faults_;
     const bool is_failing = faults.failing.contains(address);
     http::OutgoingResponseHead start;
-    std::string fields;
     if (exchange.request().authority == probe::kHealthProbeHost) {
       wire::EdgeHealthHeader condition{faults.draining.contains(address), {}};
       if (is_failing || faults.origin_error_percent > 0)
         condition.failing_sites = {
             config::site_host_hash(world_.document_->fleet.sites.front().hosts.front())};
-      http::append_field(fields, wire::EdgeHealthHeader::kField, serialize(condition));
-    } else {
-      ++world_.site_requests_;
-      if (is_failing || machine.dice().percent(faults.origin_error_percent)) start.status = 502;
+      probe::HostFilter hosts;
+      hosts.add_all_patterns();
+      return probe::answer_health_probe(exchange, condition, &hosts);
     }
-    const std::string_view blocks[] = {fields};
-    start.blocks = blocks;
+    ++world_.site_requests_;
+    if (is_failing || machine.dice().percent(faults.origin_error_percent)) start.status = 502;
     start.has_length = true;
     exchange.send_head(start);
     exchange.finish();

@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include <random>
+
 namespace meridian::health {
 namespace {
 
@@ -14,6 +16,22 @@ const ProbeResult kBroken = {503, 30};
 
 void take(ProbeState& mind, const ProbeResult& probe, int times) {
   for (int i = 0; i < times; ++i) mind.record_probe(probe);
+}
+
+// 10 % loss in each direction fails about a quarter of the probes, and 0.5 % about one in a hundred.
+TEST(ProbeStateUnderLoss, IsSteadilyIllOnlyIfTheLossIsHigh) {
+  const auto ill_probes = [](unsigned percent) {
+    std::mt19937 random(percent);
+    ProbeState probes{HealthCheckRules()};
+    int ill = 0;
+    for (int i = 0; i < 10'000; ++i) {
+      probes.record_probe({200, random() % 100 < percent ? 1050 : 50});
+      if (probes.state() == wire::RegionHealthState::kIll) ++ill;
+    }
+    return ill;
+  };
+  EXPECT_GT(ill_probes(25), 9700);
+  EXPECT_LT(ill_probes(1), 50);
 }
 
 TEST(Mind, ChangesAfterSomeFailuresAndMoreSuccesses) {

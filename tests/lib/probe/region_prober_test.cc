@@ -43,7 +43,7 @@ class ScriptedEdge {
   Listener listener_;
 };
 
-constexpr const char* kGood = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
+constexpr const char* kGood = "HTTP/1.1 200 OK\r\nContent-Length: 17\r\n\r\nthis edge serves\n";
 constexpr const char* kBad = "HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n";
 
 class RegionWatchTest : public testing::Test {
@@ -82,7 +82,8 @@ class RegionWatchTest : public testing::Test {
   std::string refused_;
   RegionProber watch_{context_,
                       {[this] { ++probed_; }, [this](const std::string& why) { refused_ = why; },
-                       [](const std::string&, const wire::EdgeHealthHeader&) {}}};
+                       [](const std::string&, const wire::EdgeHealthHeader&,
+                          const std::optional<HostFilter>&) { return false; }}};
 };
 
 TEST_F(RegionWatchTest, AsksAsAClientDoes) {
@@ -102,6 +103,38 @@ TEST_F(RegionWatchTest, TellsDeadFromIll) {
   EXPECT_THAT(seen().value_or(wire::HealthObservation()).why, HasSubstr("no answer: 127.0.0.1"));
   watch_.set_urls({broken.url()});
   until([&] { return state() == RegionHealthState::kIll; });
+}
+
+TEST_F(RegionWatchTest, OnlyAWholeAnswerOfAConfiguredEdgeCounts) {
+  context_.rules.timeout_ms = 100;
+  const std::pair<std::string, std::string> answers[] = {
+      {"200 OK\r\nContent-Length: 9\r\n\r\nIt works!", "no edge answers with status 200"},
+      {"301 Moved\r\nContent-Length: 0\r\n\r\n", "no edge answers with status 301"},
+      {"503 No\r\nContent-Length: 31\r\n\r\nthis edge has no configuration\n", "has no configuration"},
+      {"200 OK\r\nContent-Length: 1517\r\n\r\nthis edge serves\n", "stalled after 17 bytes"}};
+  for (const auto& each : answers) {
+    ScriptedEdge edge(*loop_, "HTTP/1.1 " + each.first);
+    watch_.set_urls({edge.url()});
+    until([&] {
+      return state() == RegionHealthState::kDead && seen()->why.find(each.second) != std::string::npos;
+    });
+  }
+}
+
+TEST_F(RegionWatchTest, RedirectOfPlainHttpLeavesTheDecisionToHttps) {
+  ScriptedEdge balancer(*loop_, "HTTP/1.1 301 Moved\r\nContent-Length: 0\r\n\r\n"), secure(*loop_, "");
+  watch_.set_urls({balancer.url(), "https" + secure.url().substr(4)});
+  until([&] { return watch_.address_probe_results().size() == 1; });
+}
+
+TEST(RequiredProbeUrls, AreThePortsOfEveryEdgeBehindTheAddress) {
+  const std::vector<std::vector<std::string>> edges = {{"http://a", "https://a:443"},
+                                                       {"http://b:81", "https://b"}};
+  EXPECT_THAT(
+      required_probe_urls({"http://a:80", "http://a:81", "https://a", "http://lb", "https://lb"}, edges),
+      ElementsAre("http://a:80", "https://a", "https://lb"));
+  EXPECT_THAT(required_probe_urls({"http://a:1", "http://a:2"}, {{"http://a:1"}, {"http://a:2"}}),
+              ElementsAre());
 }
 
 TEST_F(RegionWatchTest, OneLivingEdgeIsEnough) {

@@ -24,6 +24,7 @@ TEST(EdgeCondition, SurvivesTheRoundTrip) {
 TEST(EdgeCondition, SkipsUnknownWordsAndExcessSites) {
   EXPECT_EQ(parse_edge_condition("later=1  ff 12345678901234567 -1 draining"),
             (EdgeHealthHeader{true, {255}}));
+  EXPECT_EQ(parse_edge_condition("tls= tls=1f detached tls=x"), (EdgeHealthHeader{false, {}, true, 0x1f}));
   EXPECT_EQ(parse_edge_condition("1 2 3 4 5 6 7 8 9 a").failing_sites.size(), EdgeHealthHeader::kMaxSites);
 }
 

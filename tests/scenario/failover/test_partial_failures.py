@@ -145,6 +145,25 @@ def test_a_site_leaves_an_edge_whose_certificate_has_expired(lone_edges, tmp_pat
     until(lambda: fleet.tells("blog", EU_1, EU_2))
 
 
+def test_a_site_leaves_an_edge_that_has_no_certificate_for_it(lone_edges, tmp_path):
+    fleet = lone_edges(authority=Authority(tmp_path))
+    fleet.authority.issue(f"blog-{EU_2}", addresses="DNS:other.test")
+    fleet.edges[EU_2].signal(signal.SIGHUP)
+    until(lambda: fleet.tells("blog", EU_1))
+    assert fleet.tells("shop", EU_1, EU_2) and not any(origin.asked for origin in fleet.origins.values())
+
+
+def test_a_site_leaves_an_edge_whose_configuration_lacks_it(lone_edges, tmp_path):
+    fleet = lone_edges()
+    file = tmp_path / f"{EU_2}.yaml"
+    complete = file.read_text()
+    for text, addresses in ((complete.replace("blog.test", "old.test"), [EU_1]), (complete, [EU_1, EU_2])):
+        file.write_text(text)
+        fleet.edges[EU_2].signal(signal.SIGHUP)
+        until(lambda expected=addresses: fleet.tells("blog", *expected))
+        assert fleet.tells("shop", EU_1, EU_2)
+
+
 def test_a_refusal_by_another_edge_is_no_evidence_that_a_site_works(lone_edges):
     fleet = lone_edges()
     for origin in fleet.origins.values():
@@ -191,6 +210,40 @@ def test_a_fleet_of_one_region_takes_out_a_dead_edge(cluster, start, app, tmp_pa
     edges[EU_1].signal(signal.SIGKILL)
     edges[EU_1].wait()
     until(lambda: answer(node, "shop") == [EU_2])
+
+
+def test_a_closed_port_moves_clients_unless_every_address_has_it(cluster, start, app, tmp_path, token_file, meridian):  # noqa: F811
+    at = cluster()
+    edges, node = join_fleet(at, start, tmp_path, token_file, document(app))
+    log_in(meridian, at)
+    closed, = free_ports(1)
+
+    def declare_closed_port(address):
+        meridian("edge", "set", f"edge-{list(REGIONS).index(address)}", "--address", "http://%s:%d" % edges[address].address(),
+                 "--address", f"http://{address}:{closed}")
+
+    def has_problem(kind):
+        return any(each["kind"] == kind for each in at.ask("GET", "/v1/problems")[1]["problems"])
+
+    declare_closed_port(EU_1)
+    declare_closed_port(EU_2)
+    until(lambda: answer(node, "shop") == [US] and has_problem("address-failing"))
+    assert not has_problem("no-healthy-address")
+    declare_closed_port(US)
+    until(lambda: answer(node, "shop") == [EU_1, EU_2] and has_problem("no-healthy-address"))
+    node.process.wait_for_error("no healthy address")
+    edges[EU_1].signal(signal.SIGKILL)
+    edges[EU_1].wait()
+    until(lambda: answer(node, "shop") == [EU_2])
+
+
+def test_a_failed_outside_check_moves_the_site_before_any_client_fails(cluster, start, app, tmp_path, token_file):  # noqa: F811
+    app.say("*", lambda connection, asked: Say(403 if blocked in asked["CDN-Loop"] else 200)(connection, asked))
+    blocked = "nobody"
+    text = document(app).replace(sites(app), sites(app, outside_check={"path": "/healthz"})) + "outside_checks: { interval: 1s }\n"
+    _, node = join_fleet(cluster(), start, tmp_path, token_file, text)
+    blocked = "edge-1"
+    until(lambda: answer(node, "shop") == [EU_1])
 
 
 def test_the_control_plane_takes_out_drained_and_dead_edges(cluster, start, app, tmp_path, token_file, meridian):  # noqa: F811

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "control-plane/problems/fleet_problem.h"
+#include "lib/health/probed_site.h"
+#include "lib/wire/verdict.h"
+
+// The problems that follow from the ranks of the addresses (lib/health/service_rank.h).
+namespace meridian::control {
+
+// The regions and sites of the fleet configuration. Empty without `health`.
+struct ProbedFleet {
+  // The probed addresses and host names by region. Empty for a region that is probed at its edges.
+  std::map<std::string, std::vector<std::string>> addresses = {};
+  std::shared_ptr<const std::vector<health::SiteProbeSettings>> sites = {};
+};
+
+// During a roll-out, a site that only some addresses serve is no problem.
+std::vector<FleetProblem> detect_address_problems(
+    const ProbedFleet& fleet, const std::map<std::string, wire::RegionHealthVerdict>& verdicts,
+    bool is_rolling_out);
+
+}  // namespace meridian::control

@@ -1,0 +1,46 @@
+#include "edge/worker/probe_responder.h"
+
+#include <string>
+#include <utility>
+
+#include "config/derived/probed_sites.h"
+#include "edge/control/control_thread.h"
+
+namespace meridian::edge {
+namespace {
+
+std::optional<probe::HostFilter> filter_of_served_hosts(const config::EdgeConfig& config) {
+  if (config.sites.empty() && !config.has_fleet_sites) return std::nullopt;
+  probe::HostFilter hosts;
+  for (const config::SiteConfig& site : config.sites) {
+    for (const config::HostPattern& host : site.hosts) {
+      // A wildcard in the edge's own file may stand for hosts that the name servers' file lists one by one.
+      if (!config.has_fleet_sites && host.kind != config::HostPattern::Kind::kExact) {
+        hosts.add_all_patterns();
+        return hosts;
+      }
+      hosts.add(config::host_pattern_text(host));
+    }
+  }
+  return hosts;
+}
+
+}  // namespace
+
+void ProbeResponder::respond(http::Exchange& exchange, LoopContext& context, HealthProbeStatus* status) {
+  if (const std::shared_ptr<const SiteTable> table = context.current_site_view()->table;
+      table != table_.lock()) {
+    table_ = table;
+    hosts_ = filter_of_served_hosts(table->config());
+  }
+  const std::int64_t now_ms = exchange.loop().now_ms();
+  wire::EdgeHealthHeader condition =
+      status != nullptr ? status->current_edge_health(now_ms) : wire::EdgeHealthHeader();
+  condition.is_detached = context.control_thread() == nullptr || !context.control_thread()->is_caught_up();
+  // Alt-Svc tells the observer to probe the UDP port too.
+  std::string fields;
+  context.alt_svc().append_header(exchange.local_address(), exchange.request().authority, now_ms, fields);
+  probe::answer_health_probe(exchange, condition, hosts_ ? &*hosts_ : nullptr, std::move(fields));
+}
+
+}  // namespace meridian::edge

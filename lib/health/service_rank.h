@@ -1,0 +1,32 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "lib/wire/verdict.h"
+
+namespace meridian::health {
+
+// How well an address serves a site, best first. DNS, the health URL, BGP and the list of problems all give
+// clients to the addresses of the best rank that exists. So a defect that every address has moves nobody, and
+// does not hide a worse one.
+enum class ServiceRank : std::uint8_t {
+  kServing,
+  kDraining,
+  kRegionIll,
+  kImpaired,  // the address answers, but fails probes, such as those of one port
+  kSiteFailing,
+  kDead,
+};
+
+// With an empty `site`, only faults that affect all sites apply.
+ServiceRank rank_address(wire::RegionHealthState region, std::span<const wire::AddressFault> faults,
+                         std::string_view address, std::string_view site);
+
+// Returns the best rank among a region's `addresses`, or that of its state if there are none.
+ServiceRank best_rank(const wire::RegionHealthVerdict& verdict, std::span<const std::string> addresses,
+                      std::string_view site);
+
+}  // namespace meridian::health

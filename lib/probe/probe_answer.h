@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "lib/http/endpoints/server.h"
+#include "lib/probe/host_filter.h"
+#include "lib/probe/observed_host.h"
+#include "lib/wire/edge_condition.h"
+
+// Both ends of a health probe. The body of an answer is the line "this edge serves", followed by what the
+// target asks for. An older edge sends only that line.
+namespace meridian::probe {
+
+// No IP packet on an Internet path holds this much, so a message of this size needs a packet of full size.
+inline constexpr std::size_t kFullPacketBytes = 1500;
+inline constexpr std::string_view kSmallProbeTarget = "/packet";  // asks for kFullPacketBytes of padding
+inline constexpr std::string_view kLargeProbeTarget = "/hosts";   // asks for the edge's HostFilter
+
+inline bool is_health_probe(const http::RequestHead& request) {
+  return request.authority == kHealthProbeHost &&
+         (request.method == http::Method::kGet || request.method == http::Method::kHead);
+}
+
+// `hosts` is nullptr while the edge has no configuration. The status is then 503.
+std::string probe_answer_body(std::string_view target, const HostFilter* hosts);
+// Sends that body. `fields` are further header lines.
+void answer_health_probe(http::Exchange& exchange, const wire::EdgeHealthHeader& condition,
+                         const HostFilter* hosts, std::string fields = {});
+
+struct ProbeAnswer {
+  // Why no configured edge is at the address. Empty if one is, and for a server error, which an edge's load
+  // balancer may have sent.
+  std::string absence = {};
+  std::optional<HostFilter> hosts = {};
+};
+ProbeAnswer parse_probe_answer(int status, std::string_view body);
+
+}  // namespace meridian::probe

@@ -1,0 +1,19 @@
+#include "lib/base/check.h"
+#include "lib/probe/probe_answer.h"
+
+// Only an edge's own line counts, and any bytes of the right size after it are a usable filter.
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace meridian::probe;
+  constexpr std::string_view kLine = "this edge serves\n";
+  const std::string_view text(reinterpret_cast<const char*>(data), size);
+  CHECK(parse_probe_answer(200, text).absence.empty() == text.starts_with(kLine));
+  CHECK(!parse_probe_answer(404, text).absence.empty());
+  std::string body(text);
+  body.resize(kLine.size() + HostFilter::kBytes);
+  std::optional<HostFilter> hosts = parse_probe_answer(200, body).hosts;
+  CHECK(hosts.has_value() == text.starts_with(kLine));
+  if (!hosts) return 0;
+  hosts->add(text);
+  CHECK(hosts->may_contain(text));
+  return 0;
+}

@@ -1,0 +1,36 @@
+#include "lib/health/service_rank.h"
+
+#include <gtest/gtest.h>
+
+#include <vector>
+
+#include "lib/health/address_summary.h"
+
+namespace meridian::health {
+namespace {
+
+// Three addresses have two ports each. A port is open, was never open, or has been closed.
+TEST(ServiceRank, FollowsTheOpenPortsInEveryCombination) {
+  for (int combination = 0; combination < 729; ++combination) {
+    std::vector<ProbeState> ports(6, ProbeState(HealthCheckRules()));
+    RegionProbeResults results{"eu", {}};
+    int open[3] = {}, rest = combination;
+    for (std::size_t port = 0; port < ports.size(); ++port, rest /= 3) {
+      for (int i = 0; i < 20; ++i) ports[port].record_probe({i < 10 * (rest % 3) ? 200 : 0});
+      if (rest % 3 == 2) ++open[port / 2];
+      results.addresses.push_back({std::to_string(port / 2), &ports[port], false, true});
+    }
+    const auto seen =
+        summarize_region_probes(results, AddressFamily::kNone, {}).value_or(wire::HealthObservation());
+    const auto faults = seen.faults.value_or(std::vector<wire::AddressFault>());
+    constexpr ServiceRank kByOpenPorts[] = {ServiceRank::kDead, ServiceRank::kImpaired,
+                                            ServiceRank::kServing};
+    for (std::size_t address = 0; address < 3; ++address)
+      ASSERT_EQ(rank_address(seen.state, faults, std::to_string(address), "shop"),
+                kByOpenPorts[open[address]])
+          << combination;
+  }
+}
+
+}  // namespace
+}  // namespace meridian::health
