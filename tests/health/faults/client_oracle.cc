@@ -42,6 +42,7 @@ void ClientOracle::update(std::int64_t now_ms) {
     point.works_evidently.set(works && !exemption, now_ms);
     if (exemption) point.last_exemption = exemption;
     point.was_impaired = point.was_impaired || !works;
+    point.was_suspect = point.was_suspect || evidence.shows_any_impairment(edge, service);
   };
   for (const HostId edge : fleet_.edges) {
     for (const Family family : fleet_.families) {
@@ -92,20 +93,25 @@ void ClientOracle::check_failover(const Answer& answer, HostId edge, std::uint16
 
 // Clients must stay in a region that has an address which has always served them.
 void ClientOracle::check_move(const Answer& answer, std::int64_t now_ms) {
-  bool could_stay = false, must_stay = false, is_harmed = false;
+  bool could_stay = false, must_stay = false, is_harmed = false, lacks_evidence = false;
   for (const HostId edge : fleet_.edges) {
     bool has_served = fleet_.place_of(edge) == answer.home, was_evident = true;
+    bool was_never_suspect = has_served;
     for (const std::uint16_t port : fleet_.ports) {
       const Endpoint& point = endpoint(edge, answer, port);
       has_served = has_served && !point.was_impaired;
+      was_never_suspect = was_never_suspect && !point.was_suspect;
       was_evident = was_evident && !point.last_exemption;
       is_harmed = is_harmed || (answer.edges[edge] && point.quality != Quality::kGood);
     }
+    lacks_evidence = lacks_evidence || was_never_suspect;
     could_stay = could_stay || has_served;
     must_stay = must_stay || (has_served && was_evident);
   }
   if (must_stay)
     add_violation(is_harmed ? "moved-to-worse" : "moved-without-cause", answer, now_ms);
+  else if (lacks_evidence)
+    add_violation("moved-without-evidence", answer, now_ms);
   else if (could_stay)
     outcome_.exemptions.insert(Exemption::kOnlyObserversFail);
 }

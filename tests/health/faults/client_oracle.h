@@ -50,6 +50,7 @@ class ClientOracle {
     Condition fails, fails_evidently, works, works_evidently;
     std::optional<Exemption> last_exemption;
     bool was_impaired = false;
+    bool was_suspect = false;  // some program could have noticed an impairment
   };
   std::size_t index_of(HostId edge, const Service& service) const;
   const Endpoint& endpoint(HostId edge, const Answer& answer, std::uint16_t port) const;

@@ -16,8 +16,7 @@ AvailableEvidence::AvailableEvidence(const GroundTruth& truth, HostId name_serve
 }
 
 bool AvailableEvidence::carries_reports(const Flow& flow) const {
-  return truth_.exchange(flow) != Quality::kFailed &&
-         truth_.round_trip(flow, kFullPacketBytes, kFullPacketBytes).loss < 0.505;
+  return truth_.exchange(flow) != Quality::kFailed;
 }
 
 bool AvailableEvidence::hears(HostId observer) const {
@@ -44,6 +43,15 @@ bool AvailableEvidence::is_credible(HostId observer, HostId edge, const Service&
     if (truth_.exchange(flow) == Quality::kGood) return true;
   }
   return !has_reference;
+}
+
+bool AvailableEvidence::shows_any_impairment(HostId edge, const Service& service) const {
+  for (HostId host = 0; host < fleet_.origin; ++host) {
+    if (truth_.request(host, edge, service) != Quality::kGood) return true;
+  }
+  // The edge sees the retransmissions of the clients that can connect.
+  const Flow clients{fleet_.clients, edge, service.port, service.family};
+  return truth_.connects(clients) && truth_.exchange(clients) != Quality::kGood;
 }
 
 std::optional<Exemption> AvailableEvidence::exemption(HostId edge, const Service& service) const {

@@ -32,6 +32,8 @@ class AvailableEvidence {
   AvailableEvidence(const GroundTruth& truth, HostId name_server);
   // Returns nullopt if the evidence about this edge agrees with the clients' experience.
   std::optional<Exemption> exemption(HostId edge, const Service& service) const;
+  // Returns true if any program, heard or not, could measure an impairment of this edge.
+  bool shows_any_impairment(HostId edge, const Service& service) const;
 
  private:
   bool carries_reports(const Flow& flow) const;

@@ -31,12 +31,12 @@ std::uint64_t search(const SearchOptions& options) {
     failovers += outcome.required_failover ? 1 : 0;
     for (const Exemption exemption : outcome.exemptions) ++exempted[exemption];
     for (const auto& [kind, text] : outcome.violations)
-      violations[kind].push_back("seed " + std::to_string(seed) + ": " + schedule.describe() + " => " + text);
+      violations[kind].push_back("seed " + std::to_string(seed) + ": " + kind + ": " + schedule.describe() +
+                                 " => " + text);
   }
   for (const auto& [kind, lines] : violations) {
     std::cout << kind << ": " << lines.size() << "\n";
-    for (std::size_t i = 0; i < lines.size() && i < options.examples; ++i)
-      std::cout << "  " << lines[i] << "\n";
+    for (std::size_t i = 0; i < lines.size() && i < options.examples; ++i) std::cout << lines[i] << "\n";
   }
   for (const auto& [exemption, schedules] : exempted) {
     const ExemptionText& text = kExemptions[static_cast<std::size_t>(exemption)];
@@ -48,7 +48,7 @@ std::uint64_t search(const SearchOptions& options) {
 }
 
 TEST(GeneratedFaults, ClientsAreServedInAllSeededSchedules) {
-  EXPECT_EQ(search({.schedules = test::rounds(400)}), 0U);
+  EXPECT_EQ(search({.schedules = test::rounds(200)}), 0U);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "lib/base/cancellation.h"
 #include "lib/dns/ip_bytes.h"
 #include "lib/net/loop/destruction_guard.h"
 
@@ -72,7 +73,10 @@ class ModelStream final : public Stream {
   void reset_on_close() override {}
   const TlsInfo* tls_info() const override { return nullptr; }
   const SocketAddress& peer_address() const override { return peer_; }
-  const SocketAddress& local_address() const override { return local_; }
+  const SocketAddress& local_address() const override {
+    const Flow& flow = connection_->flow;
+    return connection_->network.address_of(side_ == Sender::kClient ? flow.client : flow.server, flow.family);
+  }
   bool is_unfit_for_reuse() const override { return is_readable(); }
   int fd() const override { return -1; }
 
@@ -90,7 +94,7 @@ class ModelStream final : public Stream {
 
   const std::shared_ptr<Connection> connection_;
   const Sender side_;
-  const SocketAddress peer_, local_ = {};
+  const SocketAddress peer_;
   StreamHandler* handler_ = nullptr;
   std::string input_;
   std::size_t offset_ = 0;
@@ -111,7 +115,13 @@ void transmit(const std::shared_ptr<Connection>& connection, Sender sender, std:
     const Flow& flow = connection->flow;
     if (sender == Sender::kServer || network.truth().state_of(flow.server) == ProgramState::kHung) return;
     const auto& respond = network.listener(flow.server).respond;
-    transmit(connection, Sender::kServer, respond ? respond(flow, bytes) : std::string());
+    std::string response = respond ? respond(flow, bytes) : std::string();
+    // The head of a long response arrives before its end.
+    if (response.size() > 2 * kFullPacketBytes) {
+      transmit(connection, Sender::kServer, response.substr(0, kSegmentBytes));
+      response.erase(0, kSegmentBytes);
+    }
+    transmit(connection, Sender::kServer, std::move(response));
   });
 }
 
@@ -125,7 +135,7 @@ class ConnectAttempt final : public AsyncOperation {
         flow_{client, host_at(address), address.port(),
               address.family() == AF_INET ? Family::kIpv4 : Family::kIpv6},
         done_(std::move(done)),
-        timer_(loop, [this] { std::exchange(done_, nullptr)(result()); }) {
+        finish_(loop, [this] { std::exchange(done_, nullptr)(result()); }) {
     const std::int64_t now_ms = network.now_ms();
     const bool is_rejected = network.truth().round_trip(flow_).rejects;
     TransportModel& transport = network.transport();
@@ -134,7 +144,9 @@ class ConnectAttempt final : public AsyncOperation {
     is_refused_ = is_rejected || !is_listening();
     if (!is_refused_ && options.tls != nullptr) end_ms = transport.tls_handshake(flow_, end_ms);
     is_timed_out_ = end_ms - now_ms > options.timeout_ms;
-    timer_.arm(std::min(end_ms - now_ms, options.timeout_ms));
+    network.run_at(std::min(end_ms, now_ms + options.timeout_ms), [this, token = cancellation_.token()] {
+      if (!token.is_cancelled()) finish_.schedule();
+    });
   }
 
  private:
@@ -150,7 +162,7 @@ class ConnectAttempt final : public AsyncOperation {
     const auto connection = std::make_shared<Connection>(Connection{network_, flow_});
     auto stream = std::make_unique<ModelStream>(loop_, connection, Sender::kClient, address_);
     if (const FaultyNetwork::Listener& listener = network_.listener(flow_.server); listener.accept) {
-      const SocketAddress client = *SocketAddress::from_ip(network_.fleet().ip_of(flow_.client), 40'000);
+      const SocketAddress& client = network_.address_of(flow_.client, flow_.family);
       listener.accept(std::make_unique<ModelStream>(*listener.loop, connection, Sender::kServer, client));
     }
     return stream;
@@ -162,7 +174,8 @@ class ConnectAttempt final : public AsyncOperation {
   const Flow flow_;
   ConnectCallback done_;
   bool is_refused_ = false, is_timed_out_ = false;
-  Timer timer_;
+  DeferredCall finish_;
+  CancellationSource cancellation_;
 };
 
 class ModelConnector final : public StreamConnector {
@@ -203,6 +216,12 @@ class ModelGossipSocket final : public probe::GossipSocket {
 };
 
 }  // namespace
+
+const SocketAddress& FaultyNetwork::address_of(HostId host, Family family) {
+  SocketAddress& address = addresses_[{host, family}];
+  if (!address.is_valid()) address = *SocketAddress::from_ip(fleet().ip_of(host, family), 0);
+  return address;
+}
 
 void FaultyNetwork::run_at(std::int64_t at_ms, std::function<void()> work) {
   if (at_ms < kNeverMs) world_.after(at_ms * 1000 - world_.now_us(), std::move(work));

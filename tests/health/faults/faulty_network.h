@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -36,6 +37,7 @@ class FaultyNetwork {
   Listener& listener(HostId host) { return listeners_[host]; }
   std::int64_t now_ms() const { return world_.now_us() / 1000; }
   GroundTruth truth() const { return {schedule_, now_ms()}; }
+  const SocketAddress& address_of(HostId host, Family family);
   void run_at(std::int64_t at_ms, std::function<void()> work);
 
   std::unique_ptr<StreamConnector> make_connector(HostId host);
@@ -46,6 +48,7 @@ class FaultyNetwork {
   const Schedule& schedule_;
   TransportModel transport_;
   std::vector<Listener> listeners_;
+  std::map<std::pair<HostId, Family>, SocketAddress> addresses_;
 };
 
 }  // namespace meridian::faults

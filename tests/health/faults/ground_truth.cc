@@ -4,10 +4,9 @@
 
 namespace meridian::faults {
 
-Impairment GroundTruth::round_trip(const Flow& flow, std::size_t response_bytes,
-                                   std::size_t request_bytes) const {
-  const Impairment there = schedule_.impairment(flow, Sender::kClient, request_bytes, at_ms_);
-  const Impairment back = schedule_.impairment(flow, Sender::kServer, response_bytes, at_ms_);
+Impairment GroundTruth::round_trip(const Flow& flow, std::size_t packet_bytes) const {
+  const Impairment there = schedule_.impairment(flow, Sender::kClient, packet_bytes, at_ms_);
+  const Impairment back = schedule_.impairment(flow, Sender::kServer, packet_bytes, at_ms_);
   return {1 - (1 - there.loss) * (1 - back.loss), there.delay_ms + back.delay_ms,
           there.rejects || back.rejects};
 }

@@ -25,9 +25,8 @@ class GroundTruth {
   const Topology& fleet() const { return fleet_; }
   ProgramState state_of(HostId host) const { return schedule_.state_of(host, at_ms_); }
   // Returns the sum of the effects on a request and its response.
-  Impairment round_trip(const Flow& flow, std::size_t response_bytes = kFullPacketBytes,
-                        std::size_t request_bytes = kSmallPacketBytes) const;
-  // Grades a small request with a large response.
+  Impairment round_trip(const Flow& flow, std::size_t packet_bytes = kFullPacketBytes) const;
+  // Grades a request and its response. Both have full packets, as a browser's TLS handshake has.
   Quality exchange(const Flow& flow) const;
   // Returns true if a small request can get a small response, perhaps after retries.
   bool connects(const Flow& flow) const;

@@ -31,17 +31,9 @@ Placement draw_placement(std::size_t regions, sim::Dice& dice) {
   return placement;
 }
 
-}  // namespace
-
-Topology draw_topology(sim::Dice& dice) {
+Topology make_topology(const Placement& placement) {
   Topology fleet;
-  Placement placement = {{0, 0, 1}, {1}, {0}, kCloud};  // docs/start/fleet.md
-  if (dice.percent(65)) {
-    fleet.regions = pick<std::size_t>(dice, {2, 2, 2, 2, 2, 3, 3, 3, 4, 5});
-    placement = draw_placement(fleet.regions, dice);
-    if (dice.percent(50)) fleet.ports = {dice.percent(70) ? kHttpsPort : kHttpPort};
-    if (dice.percent(20)) fleet.families.push_back(Family::kIpv6);
-  }
+  fleet.regions = placement.edges.back() + 1;
   const auto add = [&](std::string name, Role role, std::size_t place) {
     fleet.hosts.push_back({std::move(name), role, place});
     return fleet.hosts.size() - 1;
@@ -56,6 +48,19 @@ Topology draw_topology(sim::Dice& dice) {
     fleet.control_nodes.push_back(add("control-" + fleet.place_name(place), Role::kControl, place));
   fleet.origin = add("origin-" + fleet.place_name(placement.origin), Role::kOrigin, placement.origin);
   fleet.clients = add("clients", Role::kClients, kInternet);
+  return fleet;
+}
+
+}  // namespace
+
+Topology guide_topology() { return make_topology({{0, 0, 1}, {1}, {0}, kCloud}); }
+
+Topology draw_topology(sim::Dice& dice) {
+  if (!dice.percent(65)) return guide_topology();
+  Topology fleet =
+      make_topology(draw_placement(pick<std::size_t>(dice, {2, 2, 2, 2, 2, 3, 3, 3, 4, 5}), dice));
+  if (dice.percent(50)) fleet.ports = {dice.percent(70) ? kHttpsPort : kHttpPort};
+  if (dice.percent(20)) fleet.families.push_back(Family::kIpv6);
   return fleet;
 }
 

@@ -45,6 +45,8 @@ struct Topology {
   std::string describe() const;
 };
 
+// Returns the fleet of docs/start/fleet.md.
+Topology guide_topology();
 Topology draw_topology(sim::Dice& dice);
 inline std::string name_of(Site site) { return site == Site::kShop ? "shop" : "news"; }
 inline std::string name_of(Family family) { return family == Family::kIpv4 ? "ipv4" : "ipv6"; }

@@ -6,7 +6,7 @@ namespace meridian::faults {
 namespace {
 
 constexpr std::int64_t kSynRtoMs = 1000, kMinRtoMs = 200, kMaxRtoMs = 120'000;
-constexpr std::size_t kSegmentBytes = kFullPacketBytes - kSmallPacketBytes, kInitialWindow = 10;
+constexpr std::size_t kInitialWindow = 10;
 constexpr std::size_t kClientHelloBytes = 350, kServerHelloBytes = 3000;
 
 }  // namespace
@@ -30,7 +30,8 @@ std::int64_t TransportModel::send_stream(const Flow& flow, Sender sender, std::s
                                          std::int64_t at_ms) {
   const Sender receiver = sender == Sender::kClient ? Sender::kServer : Sender::kClient;
   const std::size_t packet_bytes = std::min(bytes, kSegmentBytes) + kSmallPacketBytes;
-  std::size_t left = bytes / kSegmentBytes + 1, window = kInitialWindow;
+  std::size_t left = std::max<std::size_t>(1, (bytes + kSegmentBytes - 1) / kSegmentBytes),
+              window = kInitialWindow;
   for (std::int64_t backoff = 1; at_ms < kNeverMs && backoff * kMinRtoMs < kMaxRtoMs;) {
     const Impairment data = schedule_.impairment(flow, sender, packet_bytes, at_ms);
     const Impairment acks = schedule_.impairment(flow, receiver, kSmallPacketBytes, at_ms);

@@ -6,6 +6,8 @@
 
 namespace meridian::faults {
 
+inline constexpr std::size_t kSegmentBytes = kFullPacketBytes - kSmallPacketBytes;
+
 // Computes when data arrives, by drawing the fate of each packet and applying Linux's retransmission timers.
 // All functions take the time of sending and return the time of arrival, or kNeverMs.
 class TransportModel {

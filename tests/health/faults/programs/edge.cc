@@ -2,8 +2,8 @@
 
 #include "config/fleet/origin_addresses.h"
 #include "edge/health/origin_reachability.h"
-#include "lib/probe/observed_host.h"
 #include "lib/probe/observer_thread.h"
+#include "lib/probe/probe_answer.h"
 #include "tests/health/faults/programs/fleet_document.h"
 #include "tests/health/faults/programs/program.h"
 
@@ -51,13 +51,19 @@ class Edge final : public Program {
   };
 
   std::string respond(std::string_view request) const {
-    const auto response = [](const std::string& status, const std::string& fields) {
-      return "HTTP/1.1 " + status + "\r\nContent-Length: 17\r\n" + fields + "\r\nthis edge serves\n";
+    const auto response = [](const std::string& status, const std::string& fields,
+                             const std::string& body = "") {
+      return "HTTP/1.1 " + status + "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n" + fields +
+             "\r\n" + body;
     };
-    if (request.find(probe::kHealthProbeHost) != std::string_view::npos)
-      return response("200 OK", condition_.failing_sites.empty()
-                                    ? ""
-                                    : "Meridian-Condition: " + serialize(condition_) + "\r\n");
+    if (request.find(probe::kHealthProbeHost) != std::string_view::npos) {
+      const std::string_view target = request.substr(4, request.find(" HTTP/") - 4);
+      wire::EdgeHealthHeader condition = condition_;
+      condition.is_detached = std::ranges::none_of(links_, &ControlLink::has_succeeded);
+      return response(document_ != nullptr ? "200 OK" : "503 Service Unavailable",
+                      "Meridian-Condition: " + serialize(condition) + "\r\n",
+                      probe::probe_answer_body(target, document_ != nullptr ? &document_->hosts : nullptr));
+    }
     const Site site = request.find("news.test") == std::string_view::npos ? Site::kShop : Site::kNews;
     if (!network_.truth().has_site(host_, site)) return response("421 Misdirected Request", "");
     return response(network_.truth().origin_fetch(host_) == Quality::kFailed ? "502 Bad Gateway" : "200 OK",

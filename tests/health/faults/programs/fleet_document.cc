@@ -4,7 +4,6 @@
 #include <map>
 
 #include "control-plane/steering/fleet/fleet_snapshot.h"
-#include "lib/base/check.h"
 #include "lib/geo/location_table.h"
 
 namespace meridian::faults {
@@ -72,6 +71,8 @@ const FleetDocument& fleet_document(const Schedule& schedule, bool is_outdated) 
   document.steering = std::make_shared<const control::steering::SteeringSnapshot>(
       control::steering::make_steering_snapshot(document.zone->fleet));
   document.probes = control::extract_health_probe_settings(document.zone->fleet).value();
+  for (const config::SiteConfig& site : document.zone->fleet.sites)
+    document.hosts.add(site.hosts.front().name);
   return document;
 }
 

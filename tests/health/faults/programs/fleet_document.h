@@ -9,6 +9,7 @@
 #include "control-plane/observer/health_probe_settings.h"
 #include "control-plane/steering/snapshot.h"
 #include "lib/geo/locator.h"
+#include "lib/probe/host_filter.h"
 #include "tests/health/faults/client_oracle.h"
 
 namespace meridian::faults {
@@ -19,6 +20,7 @@ struct FleetDocument {
   std::shared_ptr<const config::FleetZoneConfig> zone;
   std::shared_ptr<const control::steering::SteeringSnapshot> steering;
   control::HealthProbeSettings probes;
+  probe::HostFilter hosts;
 };
 // Parses each distinct text only once. An outdated document lacks Site::kNews.
 const FleetDocument& fleet_document(const Schedule& schedule, bool is_outdated = false);
