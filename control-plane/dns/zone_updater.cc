@@ -94,6 +94,8 @@ void ZoneUpdater::build_first_zone() {
 
 void ZoneUpdater::schedule_rebuild() {
   if (!has_begun_ || sources_.zone_config == nullptr) return;
+  // The first zone waits until its `places` are indexed. Resolvers would cache answers for the wrong region.
+  if (!has_zone_ && (new_locator_ || is_geo_thread_busy_)) return;
   if (is_building_) {
     rebuild_pending_ = true;
     return;
@@ -120,6 +122,7 @@ void ZoneUpdater::on_zone_built(BuildResult made) {
                              : "all sites have a healthy address again");
   }
   if (made.zone == nullptr) return;
+  has_zone_ = true;
   narrow_zone_ = made.zone;
   on_zone_(std::move(made.zone));
   start_pending_geoip_job();

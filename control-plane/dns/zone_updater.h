@@ -81,6 +81,7 @@ class ZoneUpdater {
   BuildInputs sources_;
   bool fails_open_ = false;
   bool has_begun_ = false;
+  bool has_zone_ = false;
   bool is_building_ = false;
   bool rebuild_pending_ = false;  // an input changed during the current build, so another build must follow
   Timer step_;

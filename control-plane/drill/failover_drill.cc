@@ -18,6 +18,13 @@ FailoverDrill::FailoverDrill(EventLoop& loop, Options parts)
       second_timer_(loop, [this] { on_progress_tick(); }),
       signals_(loop, {SIGINT, SIGTERM}, [this](int) { on_signal(); }) {
   record_.fault = options_.fault;
+  record_.dimensions = options_.dimensions;
+  record_.further_faults = options_.further_faults;
+  for (const FurtherFault& further : options_.further_faults) {
+    if (const auto region = options_.load.topology->find_region(further.region);
+        region && *region != options_.load.region)
+      record_.further_regions.push_back(*region);
+  }
   record_.clients = options_.clients;
   record_.interval_us = options_.load.interval_us;
   record_.region = options_.load.region;
@@ -70,7 +77,7 @@ Result<void> FailoverDrill::start_threads() {
     TrafficGenerator::Handlers handlers;
     handlers.on_samples = [this](std::vector<RequestSample> samples) {
       loop_.post([this, samples = std::move(samples)] {
-        record_.samples.insert(record_.samples.end(), samples.begin(), samples.end());
+        for (const RequestSample& sample : samples) record_sample(sample);
       });
     };
     handlers.on_end = [this] {
@@ -90,6 +97,14 @@ Result<void> FailoverDrill::start_threads() {
   return {};
 }
 
+void FailoverDrill::record_sample(const RequestSample& sample) {
+  if (sample.is_stalled) {
+    stalled_requests_ += sample.is_copy ? 0 : 1;
+  } else {
+    (sample.pinned_address > 0 ? record_.pinned_samples : record_.samples).push_back(sample);
+  }
+}
+
 Result<void> FailoverDrill::run() {
   if (auto started = start_threads(); !started) return started;
   progress_.print_message("Without a fault, for " + format_duration_us(options_.before_ms * 1000) + ".");
@@ -98,6 +113,10 @@ Result<void> FailoverDrill::run() {
   loop_.run();
   traffic_threads_.clear();
   metrics_threads_.clear();
+  if (stalled_requests_ > 0) {
+    notes_.push_back("This machine paused the drill. Left out for that reason: " +
+                     format_count_with_noun(stalled_requests_, "failed request") + ".");
+  }
   return result_;
 }
 
@@ -140,9 +159,11 @@ void FailoverDrill::begin_fault() {
                      ", so only the reports of its edges show the effect on its users.");
   }
   record_.fault_us = now_us();
-  events_.push_back({record_.fault_us, "fault", region_ + " " + std::string(describe(options_.fault))});
-  progress_.print_message("With the fault (" + std::string(name_of(options_.fault)) + " " + region_ +
-                          "), for " + format_duration_us(options_.for_ms * 1000) + ".");
+  events_.push_back({record_.fault_us, "fault", region_ + " " + record_.describe_faults()});
+  progress_.print_message(
+      "With the fault (" +
+      (options_.dimensions.empty() ? std::string(name_of(options_.fault)) : options_.dimensions) + " " +
+      region_ + "), for " + format_duration_us(options_.for_ms * 1000) + ".");
   heal_timer_.arm(options_.for_ms);
   for (const auto& watch : metrics_threads_)
     watch->post([](NetnsThread::HostedObject& hosted) {

@@ -25,6 +25,8 @@ class FailoverDrill {
     std::vector<SimulatedClient> clients;
     TrafficSettings load;
     Fault fault = Fault::kKill;
+    std::string dimensions;
+    std::vector<FurtherFault> further_faults;
     std::int64_t before_ms, for_ms, after_ms;
     FaultInjector* fault_injector;
     ControlPlaneClient* fleet;  // control plane client; nullptr if there is no control plane
@@ -57,6 +59,7 @@ class FailoverDrill {
   std::int64_t now_us() const;
   std::string why_unready_for_fault() const;
   bool has_target_region_served_clients() const;
+  void record_sample(const RequestSample& sample);
   void begin_fault();
   void end_fault();
   void stop_traffic();
@@ -81,6 +84,7 @@ class FailoverDrill {
   bool is_healing_ = false;
   bool was_interrupted_ = false;
   std::size_t running_places_ = 0;
+  std::size_t stalled_requests_ = 0;
   ProgressPrinter progress_;
   Timer fault_timer_, heal_timer_, end_timer_, second_timer_;
   SignalWatch signals_;

@@ -3,7 +3,7 @@
 namespace meridian::drill {
 
 std::string_view describe(Fault fault) {
-  constexpr std::array<std::string_view, kFaults.size()> kTexts = {
+  constexpr std::array<std::string_view, kFaults.size() + 1> kTexts = {
       "was killed",
       "was cut off",
       "answered slowly and with errors",
@@ -20,11 +20,17 @@ std::string_view describe(Fault fault) {
       "had an expired certificate",
       "had an origin that answered 503",
       "was dead (with a restart of the name servers)",
-      "had a dead control node"};
+      "had a dead control node",
+      "had its clients' port closed",
+      "lost 30 % of its packets",
+      "lost all large packets",
+      "could not open connections",
+      "had a network fault"};
   return kTexts[static_cast<std::size_t>(fault)];
 }
 
 std::optional<Fault> parse_fault(std::string_view name) {
+  if (name == name_of(Fault::kNetwork)) return Fault::kNetwork;
   for (const Fault fault : kFaults) {
     if (name_of(fault) == name) return fault;
   }
@@ -38,6 +44,11 @@ bool is_whole_region_outage(Fault fault) {
 
 bool affects_region_edges(Fault fault) {
   return fault != Fault::kObserverIpv6Loss && fault != Fault::kOrigin503 && fault != Fault::kControlKill;
+}
+
+bool is_partial_network_fault(Fault fault) {
+  return fault == Fault::kClosedPort || fault == Fault::kPacketLoss || fault == Fault::kMtuBlackHole ||
+         fault == Fault::kLostEgress || fault == Fault::kNetwork;
 }
 
 }  // namespace meridian::drill

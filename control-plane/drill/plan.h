@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "control-plane/drill/fault.h"
+
 namespace meridian::drill {
 
 // The duration of each drill phase, and the clients' request rate.
@@ -34,6 +36,8 @@ struct DrillOptions {
   std::string kind;  // name of the fault, such as "kill"; see Fault
   std::string lab;   // state folder of a running lab
   LabOptions own_lab;
+  std::string dimensions;  // of Fault::kNetwork
+  std::vector<FurtherFault> further_faults;
   bool allows_idle = false;  // inject the fault even if the region serves no client
   std::optional<std::int64_t> before_ms, for_ms, after_ms;
   std::optional<std::uint64_t> rate;
@@ -46,11 +50,15 @@ struct DrillOptions {
   std::string url;                        // site to request, such as "https://shop.example.com"
   std::vector<std::string> name_servers;  // DNS servers for the clients; if empty, this machine's
   bool is_confirmed = false;
-  // Options of the command `meridian drill all`, which tries every possible fault.
-  bool runs_all_faults = false;
+  // Options of `meridian drill all` and `meridian drill random`.
+  bool runs_trials = false;
   bool only_lists = false;
   std::vector<std::string> only, skip;
   std::optional<unsigned> jobs;
+  bool draws_faults = false;
+  std::optional<std::uint64_t> seed;
+  std::int64_t search_ms = 600'000;
+  std::optional<unsigned> count;  // number of faults to draw; if set, `search_ms` does not apply
 
   // Returns true for a lab drill, and false for a drill on the user's real fleet.
   bool is_lab_drill() const { return !lab.empty() || !own_lab.lab_config_file().empty(); }

@@ -46,7 +46,7 @@ Result<void> check_possible(const LabDeployment::Region& region, Fault fault) {
     if (each == fault) return {};
     names.append(names.empty() ? "" : ", ").append(name_of(each));
   }
-  if (names.empty()) return {};
+  if (names.empty() || fault == Fault::kNetwork) return {};
   return refused("--kind " + std::string(name_of(fault)) + " is not possible in " + region.name +
                  " of this lab; possible are: " + names);
 }
@@ -58,7 +58,17 @@ bool can_affect_other_regions(const LabDeployment& setup, const LabDeployment::R
                   [&](const LabDeployment::Origin& each) { return each.region == region.name; });
   const bool has_servers = has_origin || region.has_control || region.has_name_server;
   return !affects_region_edges(fault) || setup.shield == region.name ||
-         (is_whole_region_outage(fault) && has_servers);
+         ((is_whole_region_outage(fault) || is_partial_network_fault(fault)) && has_servers);
+}
+
+// Returns true if some name server runs where the drill injects no fault.
+bool has_unaffected_name_server(const LabDeployment& setup, const DrillMeasurements& record) {
+  for (std::size_t i = 0; i < setup.regions.size(); ++i) {
+    const bool has_fault =
+        i == record.region || std::count(record.further_regions.begin(), record.further_regions.end(), i) > 0;
+    if (setup.regions[i].has_name_server && !has_fault) return true;
+  }
+  return setup.has_outside_name_server;
 }
 
 Result<std::optional<config::FailureDrillBudget>> read_budget(const DrillOptions& plan) {
@@ -78,6 +88,12 @@ Result<DrillScenario> make_lab_scenario(const std::string& folder, const DrillOp
     std::string names;
     for (const DrillRegion& each : world->regions) names += (names.empty() ? "" : ", ") + each.name;
     return refused("the lab has no region '" + plan.region + "'; it has " + names);
+  }
+  for (const FurtherFault& further : plan.further_faults) {
+    if (!world->find_region(further.region))
+      return refused("--with: the lab has no region '" + further.region + "'");
+    if (*fault == Fault::kFlap && further.region == plan.region)
+      return refused("--with: a region that flaps cannot have a further fault");
   }
   if (*fault == Fault::kDrain && world->login.empty())
     return refused("the lab has no control plane that could drain a region");
@@ -119,6 +135,10 @@ Result<DrillResult> run_and_report(const DrillScenario& scene, const DrillOption
     evidence.limit_us = max_failover_time_ms(*scene.setup, scene.fault, plan.timeout_ms) * 1000;
     evidence.affected_share = evidence.last_failure_us > 0 ? report.harm.users : 0;
     evidence.verdict = std::move(seen->verdict);
+    evidence.problems = std::move(seen->problems);
+    evidence.findings = judge_by_clients(
+        scene.world, DrillAnalyzer(seen->record),
+        {evidence.limit_us, plan.timeout_ms * 1000, has_unaffected_name_server(*scene.setup, seen->record)});
     report.diagnosis = diagnose_failures(*scene.setup, std::move(evidence));
     report.notes.insert(report.notes.end(), scene.setup->notes.begin(), scene.setup->notes.end());
   }

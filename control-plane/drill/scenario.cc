@@ -21,9 +21,18 @@ Result<void> check_size(const DrillSchedule& pace, std::size_t clients) {
                   std::to_string(kMaxRequests) + ": lower --rate or --for");
 }
 
-// Returns a region whose network the fault does not affect, if there is one.
-const DrillRegion& quiet_region(const DrillTopology& world, std::size_t faulty) {
-  return world.regions[faulty == 0 && world.regions.size() > 1 ? 1 : 0];
+// Returns the region from which the drill calls the control plane.
+const DrillRegion& api_client_region(const DrillScenario& scenario) {
+  const std::vector<DrillRegion>& regions = scenario.world.regions;
+  std::size_t chosen = scenario.region == 0 && regions.size() > 1 ? 1 : 0;
+  // No network fault lies between a control node and its own region.
+  for (std::size_t i = 0; scenario.setup && is_partial_network_fault(scenario.fault) && i < regions.size();
+       ++i) {
+    if (!scenario.setup->regions[i].has_control) continue;
+    chosen = i;
+    if (i != scenario.region) break;
+  }
+  return regions[chosen];
 }
 
 }  // namespace
@@ -50,15 +59,17 @@ Result<DrillObservations> run_drill_scenario(const DrillScenario& scenario, cons
   observations.report_inputs.began_ms = (*loop)->clock().wall_ms();
   std::optional<ControlPlaneClient> fleet;
   if (!scenario.runs_in_lab() || !scenario.world.login.empty()) {
-    fleet.emplace(**loop, quiet_region(scenario.world, scenario.region).network, scenario.world.login,
-                  open_fleet, observations.report_inputs.began_ms);
+    fleet.emplace(**loop, api_client_region(scenario).network, scenario.world.login, open_fleet,
+                  observations.report_inputs.began_ms);
   }
   std::optional<FailoverDrill> drill;
   const auto stop = [&drill](const std::string& why) { drill->stop(why); };
   const auto step = [&drill](const std::string& text) { drill->add_fault_timeline_event(text); };
-  FaultInjector fault_switch(**loop, scenario.fault, plan.region, lab.get(), fleet ? &*fleet : nullptr,
+  FaultInjector fault_switch(**loop, scenario.fault, plan, lab.get(), fleet ? &*fleet : nullptr,
                              {stop, step});
   parts.fault = scenario.fault;
+  parts.dimensions = plan.dimensions;
+  parts.further_faults = plan.further_faults;
   parts.before_ms = pace.before_ms;
   parts.for_ms = pace.for_ms;
   parts.after_ms = pace.after_ms;
@@ -88,6 +99,9 @@ Result<DrillObservations> run_drill_scenario(const DrillScenario& scenario, cons
         [&observations](const Result<wire::RegionHealthVerdict>& verdict) {
           if (verdict) observations.verdict = *verdict;
         });
+    fleet->run_async(&fetch_problem_kinds, [&observations](const Result<std::vector<std::string>>& kinds) {
+      if (kinds) observations.problems = *kinds;
+    });
   });
   if (scenario.runs_in_lab() && fleet) read_votes.arm(pace.before_ms + pace.for_ms * 4 / 5);
   if (const Result<void> done = drill->run(); !done) return Failure(done.error());

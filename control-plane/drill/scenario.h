@@ -38,6 +38,7 @@ struct DrillObservations {
   DrillReportInputs report_inputs;
   // The region's health near the end of the fault; see FaultEvidence::verdict.
   std::optional<wire::RegionHealthVerdict> verdict;
+  std::vector<std::string> problems;  // see FaultEvidence::problems
 };
 
 // Runs the drill and returns its measurements. The fault has ended by the time this returns.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "control-plane/steering/sites_without_region.h"
 #include "control-plane/steering/steering_model.h"
 #include "control-plane/steering/traffic_assignment.h"
 #include "lib/base/backoff.h"
@@ -144,12 +145,16 @@ Result<void> check_drain_capacity(const SteeringMap& map, const SteeringSnapshot
   }
   TrafficAssignment plan(world, map, ramps(carry_over_regions(map, world, now), now));
   const double served = plan.region_load(*id);
-  for (const SteeringModel::SiteClassInfo& each : world.site_classes()) {
-    const auto others = std::count(each.allows.begin(), each.allows.end(), true) - (each.allows[*id] ? 1 : 0);
-    if (others == 0) {
-      return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
-                  "no other region may serve the sites that " + std::string(region) + " serves");
-    }
+  SteeringSnapshot drained = now;
+  for (Region& each : drained.regions) each.draining = each.draining || each.name == region;
+  std::erase_if(drained.classes, [&](const SiteClass& each) {
+    return !each.region_constraint.allows(world.regions()[*id]->name, world.regions()[*id]->country) ||
+           has_serving_region(each, drained.regions);
+  });
+  if (!drained.classes.empty()) {
+    return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
+                "no other region may serve the sites that " + std::string(region) + " serves; " +
+                    describe_sites_without_region(find_sites_without_region(drained)));
   }
   const double rest = plan.drain_region(*id);
   constexpr double kNoticed = 0.5;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -42,6 +43,8 @@ struct Region {
 struct SiteClass {
   RegionConstraint region_constraint;
   std::vector<double> demand;  // requests/s per area; missing entries count as 0
+  // The names of the sites, for messages. Copies of a snapshot share them. May be nullptr.
+  std::shared_ptr<const std::vector<std::string>> sites = nullptr;
 };
 
 // A measured latency, which replaces the estimate from the distance.

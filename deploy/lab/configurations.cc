@@ -52,23 +52,19 @@ std::string listeners(const LabService& service, unsigned port, const std::vecto
   return text;
 }
 
+// Returns the file of a node of a cluster. `meridian-control init` writes that of a single node itself.
 std::string control_node_config(const LabLayout& layout, const LabService& service, const LabPaths& folders) {
-  std::string text = "node: " + service.name + "\nlisten: " + service.endpoint(kControlPort) +
-                     "\ndata: " + yaml_text(folders.service_dir(service)) + "\ntls: { own: true }\n";
-  const auto etcd = layout.find_services(ServiceRole::kEtcd);
-  if (etcd.empty()) return text;
-  return text + "cluster_key: " + yaml_text(folders.cluster_key_file()) +
-         "\netcd: { endpoints: " + flow_list(urls(etcd, "http", kEtcdPort)) + " }\n";
+  return "node: " + service.name + "\nlisten: " + service.endpoint(kControlPort) +
+         "\ndata: " + yaml_text(folders.service_dir(service)) + "\nnodes: " + control_servers(layout) +
+         "\ntls: { own: true }\ndefault_health: true\nstrict_access: true\ncluster_key: " +
+         yaml_text(folders.cluster_key_file()) + "\netcd: { endpoints: " +
+         flow_list(urls(layout.find_services(ServiceRole::kEtcd), "http", kEtcdPort)) + " }\n";
 }
 
-std::string name_server_config(const LabLayout& layout, const LabService& service, const LabPaths& folders) {
+std::string name_server_config(const LabLayout& layout, const LabService& service) {
   const std::string geo = layout.geo.empty() ? "" : "geo: { databases: " + flow_list(layout.geo) + " }\n";
   return "listen:\n" + listeners(service, kDnsPort) + geo +
-         "admin: " + service.endpoint(kNameServerAdminPort) +
-         "\ncontrol:\n  servers: " + control_servers(layout) +
-         "\n  token: " + yaml_text(folders.viewer_token_file()) +
-         "\n  ca: " + yaml_text(folders.cluster_ca_file(layout)) +
-         "\n  data: " + yaml_text(folders.service_dir(service)) + "\n";
+         "admin: " + service.endpoint(kNameServerAdminPort) + "\n";
 }
 
 std::string edge_config_yaml(const LabLayout& layout, const LabService& service, const LabPaths& folders) {
@@ -83,11 +79,13 @@ std::string edge_config_yaml(const LabLayout& layout, const LabService& service,
                       yaml_text(folders.site_certificate_file(layout.network_names[service.network_index])) +
                       ", key: " + yaml_text(folders.site_key_file()) + " }");
   }
+  // `meridian bird` reads this file too, so it must be complete without the join token.
   return listen + announced + "admin: { address: " + service.endpoint(kEdgeAdminPort) +
          " }\nworkers: 1\nregion: " + layout.network_names[service.network_index] +
-         "\npeers: { self: " + service.name + " }\ncontrol:\n  servers: " + control_servers(layout) +
+         "\npeers: { self: " + service.name + ", listen: " + service.endpoint(kEdgePeerPort) +
+         " }\ncontrol:\n  servers: " + control_servers(layout) +
          "\n  data: " + yaml_text(folders.service_dir(service)) +
-         "\n  join_token: " + yaml_text(folders.join_token_file(service)) + "\ncache: { ram: 32MiB }\n";
+         "\nallow_files: [/]\ncache: { ram: 32MiB }\n";
 }
 
 std::string unbound_config(const LabLayout& layout, const LabService& service, const LabPaths& folders) {
@@ -162,6 +160,11 @@ std::string LabPaths::cluster_ca_file(const LabLayout& layout) const {
   return service_dir(*layout.find_services(ServiceRole::kControl).front()) + "/ca.pem";
 }
 
+std::string LabPaths::join_token_file(const LabLayout& layout, ServiceRole role) const {
+  return service_dir(*layout.find_services(ServiceRole::kControl).front()) +
+         (role == ServiceRole::kEdge ? "/edge-join.token" : "/dns-join.token");
+}
+
 std::string LabPaths::admin_token_file(const LabLayout& layout) const {
   return service_dir(*layout.find_services(ServiceRole::kControl).front()) + "/admin.token";
 }
@@ -171,9 +174,9 @@ std::string generate_service_config(const LabLayout& layout, const LabService& s
   const std::string written(kWritten);
   switch (service.service_role) {
     case ServiceRole::kControl:
-      return written + control_node_config(layout, service, folders);
+      return layout.world.control.size() == 1 ? "" : written + control_node_config(layout, service, folders);
     case ServiceRole::kNameServer:
-      return written + name_server_config(layout, service, folders);
+      return written + name_server_config(layout, service);
     case ServiceRole::kOrigin:
       return written + "listen: " + service.endpoint(kOriginBackendPort) +
              "\nadmin: " + service.endpoint(kOriginAdminPort) +
@@ -198,21 +201,26 @@ std::string generate_service_config(const LabLayout& layout, const LabService& s
 
 std::vector<std::string> service_command_line(const LabLayout& layout, const LabService& service,
                                               const LabPaths& folders) {
-  const auto program = [&](const char* name) -> std::vector<std::string> {
-    return {folders.programs + "/" + name, "--config", folders.config_file(service)};
+  const auto program = [&](const char* name, std::vector<std::string> words = {}) {
+    words.insert(words.begin(), {folders.programs + "/" + name, "--config", folders.config_file(service)});
+    return words;
   };
+  const std::string token = folders.join_token_file(layout, service.service_role);
+  const std::string data = folders.service_dir(service);
   switch (service.service_role) {
     case ServiceRole::kEtcd:
       return etcd_command_line(layout, service, folders);
     case ServiceRole::kControl:
-      return program("meridian-control");
+      if (&service != layout.find_services(ServiceRole::kControl).front()) return program("meridian-control");
+      return program("meridian-control", {"init", "--listen", service.endpoint(kControlPort), "--data", data,
+                                          "--node", service.name});
     case ServiceRole::kNameServer:
-      return program("meridian-dns");
+      return program("meridian-dns", {"--join-file", token, "--name", service.name, "--data", data});
     case ServiceRole::kOrigin:
     case ServiceRole::kErrors:
       return program("meridian-origin");
     case ServiceRole::kEdge:
-      return program("meridian-edge");
+      return program("meridian-edge", {"--join-file", token, "--address", service.ipv4()});
     case ServiceRole::kBird:
     case ServiceRole::kRouter:
       return {

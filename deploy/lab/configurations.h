@@ -26,8 +26,8 @@ struct LabPaths {
   std::string site_ca_file() const { return state + "/ca.pem"; }
   std::string site_key_file() const { return state + "/site.key"; }
   std::string site_certificate_file(const std::string& region) const { return state + "/" + region + ".crt"; }
-  std::string viewer_token_file() const { return state + "/viewer.token"; }
-  std::string join_token_file(const LabService& edge) const { return service_dir(edge) + ".token"; }
+  // Returns the file in which `meridian-control init` keeps the token for edges or for name servers.
+  std::string join_token_file(const LabLayout& layout, ServiceRole role) const;
   // Returns the path of the cluster CA certificate on the first control node, which creates it.
   std::string cluster_ca_file(const LabLayout& layout) const;
   std::string admin_token_file(const LabLayout& layout) const;

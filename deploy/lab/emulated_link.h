@@ -19,6 +19,8 @@ class EmulatedLink {
   // Enqueues a packet, or drops it: by random loss, because the link is cut, because the queue of a
   // rate-limited link is full, or because too much data is in flight.
   void send(std::string_view packet, std::int64_t now_ns);
+  // Counts a packet that a network fault has dropped.
+  void count_dropped_packet() { ++packets_sent_, ++packets_lost_; }
   bool is_idle() const { return packets_.empty(); }
   // Returns the arrival time of the next packet, or INT64_MAX if there is none.
   std::int64_t next_arrival_ns() const;

@@ -11,10 +11,15 @@
 namespace meridian::lab {
 namespace {
 
-std::string fault_choices() {
-  std::string text;
-  for (const std::string_view name : kFaultNames) text.append(name).append(", ");
-  return text + "and a region";
+// Returns true if the fault keeps a region from connecting to its own origin. Such packets bypass the router.
+bool blocks_local_origin(const PacketFilter& filter, const LabService& origin) {
+  constexpr std::size_t kSynBytes = 60;
+  const PacketHeader syn{{origin.network_index, 1, 0, UINT16_MAX},
+                         {origin.network_index, origin.host, 0, kOriginPort},
+                         true,
+                         kTcpProtocol,
+                         kSynBytes};
+  return filter.fault().loss_percent == 100 && filter.matches(syn);
 }
 
 // Returns the error-only servers for a region's brownout, one per address family.
@@ -61,26 +66,27 @@ bool FaultInjector::has_fault(FaultKind kind, std::size_t region) const {
                      [&](const Fault& each) { return each.kind == kind && each.region == region; });
 }
 
+bool FaultInjector::has_fault(std::string_view text, std::size_t region) const {
+  return std::any_of(faults_.begin(), faults_.end(),
+                     [&](const Fault& each) { return each.text == text && each.region == region; });
+}
+
 Result<std::string> FaultInjector::inject_fault(std::string_view line, int client) {
   const std::string word(consume_word(line));
   const std::string name(consume_word(line));
-  const std::optional<FaultKind> parsed = parse_fault_kind(word);
-  if (!parsed) return unexpected_word_error(word, "one of " + fault_choices());
-  const FaultKind kind = *parsed;
   const std::size_t region = find_region_index(name);
   if (region == layout_.world.regions.size()) return unexpected_word_error(name, "the name of a region");
   if (const std::string_view more = consume_word(line); !more.empty())
     return unexpected_word_error(more, "the end of the line");
-  if (const std::string_view obstacle = fault_unavailable_reason(layout_, kind, region); !obstacle.empty()) {
-    return fail(ErrorCode::kRefused, ErrorSource::kOperator,
-                word + " is not possible: " + name + " " + std::string(obstacle));
-  }
-  if (has_fault(kind, region)) {
+  const Result<LabFault> fault = parse_lab_fault(layout_, word, region);
+  if (!fault) return Failure(fault.error());
+  const FaultKind kind = fault->kind;
+  if (has_fault(word, region)) {
     return fail(ErrorCode::kRefused, ErrorSource::kOperator,
                 name + " has a fault already of the kind " + word + "; `heal " + name + "` ends it");
   }
   // A DNS restart completes at once and can be repeated, so it is not recorded as an active fault.
-  if (kind != FaultKind::kDnsRestart) faults_.push_back({kind, region, client});
+  if (kind != FaultKind::kDnsRestart) faults_.push_back({*fault, word, region, client});
   Result<void> done = set_fault_effect(kind, region, true);
   if (done) done = services_.write_world_json();
   if (done) return "";
@@ -98,8 +104,8 @@ Result<void> FaultInjector::set_fault_effect(FaultKind kind, std::size_t region,
     case FaultKind::kEdgeKill:
     case FaultKind::kControlKill:
       return sync_processes_with_faults(region);
-    case FaultKind::kPartition:
-      apply_partition_faults(region);
+    case FaultKind::kNetwork:
+      apply_network_faults();
       break;
     case FaultKind::kBrownout:
       return set_brownout(region, on);
@@ -108,14 +114,6 @@ Result<void> FaultInjector::set_fault_effect(FaultKind kind, std::size_t region,
       break;
     case FaultKind::kEdgeDrain:
       return set_first_edge_drained(region, on);
-    case FaultKind::kIpv4Loss:
-    case FaultKind::kIpv6Loss:
-      router_.set_family_outage(
-          region, {has_fault(FaultKind::kIpv4Loss, region), has_fault(FaultKind::kIpv6Loss, region)});
-      break;
-    case FaultKind::kObserverIpv6Loss:
-      return set_ipv6_unreachable(region, on);
-    case FaultKind::kOriginCut:
     case FaultKind::kErrors:
     case FaultKind::kOrigin503:
       apply_origin_faults();
@@ -147,24 +145,26 @@ Result<void> FaultInjector::sync_processes_with_faults(std::size_t region) {
   return {};
 }
 
-void FaultInjector::apply_partition_faults(std::size_t healed) {
-  // The link between two partitioned regions must stay cut while either of them is partitioned.
-  DirectedLinks open = region_links(healed);
-  std::erase_if(open, [&](const auto& link) {
-    return has_fault(FaultKind::kPartition, link.first) || has_fault(FaultKind::kPartition, link.second);
-  });
-  router_.set_link_cut(open, false);
-  if (has_fault(FaultKind::kPartition, healed)) router_.set_link_cut(region_links(healed), true);
+void FaultInjector::apply_network_faults() {
+  std::vector<PacketFilter> filters;
+  for (const Fault& each : faults_) {
+    if (each.filter) filters.push_back(*each.filter);
+  }
+  router_.set_network_faults(std::move(filters));
+  apply_origin_faults();
 }
 
 void FaultInjector::apply_origin_faults() {
   OriginFaults faults;
   for (const Fault& each : faults_) {
-    if (each.kind == FaultKind::kOriginCut) faults.cut.insert(each.region);
     if (each.kind == FaultKind::kErrors) faults.errors.insert(each.region);
   }
   for (const LabService* origin : layout_.find_services(ServiceRole::kOrigin)) {
     faults.is_unavailable = has_fault(FaultKind::kOrigin503, origin->network_index);
+    faults.cut.clear();
+    for (const Fault& each : faults_) {
+      if (each.filter && blocks_local_origin(*each.filter, *origin)) faults.cut.insert(each.region);
+    }
     services_.set_origin_faults(*origin, faults);
   }
 }
@@ -190,7 +190,7 @@ Result<void> FaultInjector::set_brownout(std::size_t region, bool on) {
 Result<void> FaultInjector::set_first_edge_drained(std::size_t region, bool on) {
   const std::vector<const LabService*> nodes = layout_.find_services(ServiceRole::kControl);
   const auto node = std::find_if(nodes.begin(), nodes.end(), [&](const LabService* each) {
-    return services_.is_running(*each) && !has_fault(FaultKind::kPartition, each->network_index);
+    return services_.is_running(*each) && !has_fault("partition", each->network_index);
   });
   const LabService& beside = node == nodes.end() ? *nodes.front() : **node;
   if (!services_.is_running(beside)) {
@@ -208,18 +208,6 @@ Result<void> FaultInjector::set_first_edge_drained(std::size_t region, bool on) 
   }
   const auto done = services_.run_cli_commands(beside, {words});
   return done ? Result<void>() : Result<void>(Failure(done.error()));
-}
-
-// Makes IPv6 connect() fail with ENETUNREACH, as on a machine without an IPv6 route. Replies to clients'
-// ephemeral ports and BGP (port 179) still work. Local addresses stay reachable, because their routing rule
-// comes first.
-Result<void> FaultInjector::set_ipv6_unreachable(std::size_t region, bool on) {
-  for (const char* const ports : {"1-178", "180-32767"}) {
-    auto done = services_.run_ip_command(
-        region, {"-6", "rule", on ? "add" : "delete", "ipproto", "6", "dport", ports, "unreachable"});
-    if (!done) return done;
-  }
-  return {};
 }
 
 Result<void> FaultInjector::set_certificate_expired(std::size_t region, bool on) {
@@ -268,7 +256,7 @@ Result<void> FaultInjector::heal_region(std::size_t region) {
   // End the region's faults. Also restore links that the "cut" command broke, and restart programs that
   // exited on their own.
   Result<void> ended = end_faults([&](const Fault& each) { return each.region == region; });
-  apply_partition_faults(region);
+  router_.set_link_cut(region_links(region), false);
   if (auto updated = sync_processes_with_faults(region); !updated) return updated;
   if (!ended) return ended;
   return services_.write_world_json();

@@ -26,8 +26,8 @@ class FaultInjector {
   void on_client_disconnected(int client);
 
  private:
-  struct Fault {
-    FaultKind kind;
+  struct Fault : LabFault {
+    std::string text;  // name or dimensions
     std::size_t region;
     int client;
   };
@@ -36,16 +36,16 @@ class FaultInjector {
   // Ends the matching faults. Returns the first error.
   [[nodiscard]] Result<void> end_faults(const std::function<bool(const Fault&)>& matches);
   bool has_fault(FaultKind kind, std::size_t region) const;
+  bool has_fault(std::string_view text, std::size_t region) const;
 
   // Turns the effect of a fault on or off, right after it was added to or removed from `faults_`.
   [[nodiscard]] Result<void> set_fault_effect(FaultKind kind, std::size_t region, bool on);
   // Kills the region's programs that an active fault keeps down, and starts all others.
   [[nodiscard]] Result<void> sync_processes_with_faults(std::size_t region);
   void apply_origin_faults();
-  void apply_partition_faults(std::size_t healed);
+  void apply_network_faults();
   [[nodiscard]] Result<void> set_brownout(std::size_t region, bool on);
   [[nodiscard]] Result<void> set_first_edge_drained(std::size_t region, bool on);
-  [[nodiscard]] Result<void> set_ipv6_unreachable(std::size_t region, bool on);
   [[nodiscard]] Result<void> set_certificate_expired(std::size_t region, bool on);
   [[nodiscard]] Result<void> restart_name_servers();
 

@@ -7,21 +7,16 @@
 #include <vector>
 
 #include "deploy/lab/layout.h"
+#include "deploy/lab/packet_filter.h"
 
-// The faults that the lab can inject.
-namespace meridian::lab {
-
+// The mechanisms by which the lab injects faults.
 enum class FaultKind : std::uint8_t {
+  kNetwork,
   kKill,
-  kPartition,
   kBrownout,
   kEdgeKill,
   kEdgeHang,
   kEdgeDrain,
-  kIpv4Loss,
-  kIpv6Loss,
-  kObserverIpv6Loss,
-  kOriginCut,
   kErrors,
   kExpiredCertificate,
   kOrigin503,
@@ -29,15 +24,16 @@ enum class FaultKind : std::uint8_t {
   kControlKill
 };
 
-// Fault names, indexed by FaultKind.
-inline constexpr std::string_view kFaultNames[] = {
-    "kill",       "partition",           "brownout",   "edge-kill",          "edge-hang",
-    "edge-drain", "ipv4-loss",           "ipv6-loss",  "observer-ipv6-loss", "origin-cut",
-    "errors",     "expired-certificate", "origin-503", "dns-restart",        "control-kill"};
+struct LabFault {
+  FaultKind kind;
+  std::optional<PacketFilter> filter;  // set for kNetwork
+};
 
-std::optional<FaultKind> parse_fault_kind(std::string_view name);
-// Returns why the fault cannot be injected in this region, such as "has no origin", or "" if it can.
-std::string_view fault_unavailable_reason(const LabLayout& layout, FaultKind kind, std::size_t region);
+// Parses the name of a fault, or the dimensions of a network fault. Fails if the fault is unknown, or is not
+// possible in this region.
+[[nodiscard]] Result<LabFault> parse_lab_fault(const LabLayout& layout, std::string_view text,
+                                               std::size_t region);
+
 std::vector<std::string_view> injectable_fault_names(const LabLayout& layout, std::size_t region);
 
 }  // namespace meridian::lab

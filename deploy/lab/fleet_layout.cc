@@ -105,6 +105,10 @@ class FleetAdapter {
       layout_.notes.emplace_back("certificates are replaced by those of the lab's CA");
     if (tree_.erase("rollout"))
       layout_.notes.emplace_back("rollout is dropped: changes apply to all edges at once");
+    if (!fleet_.health && fleet_.regions.size() > 1)
+      layout_.notes.emplace_back(
+          "the control node adds `health: {}`, as a node from `meridian-control init` does; a node without "
+          "`default_health` would not fail over");
     layout_.fleet = config::to_yaml(tree_);
     if (auto valid = config::parse_fleet_config(layout_.fleet, "the lab's copy"); !valid)
       return refuse("cannot be adapted to a lab:\n" + valid.error().context);

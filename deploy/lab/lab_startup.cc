@@ -28,9 +28,9 @@ class LabStartup {
     for (const auto step :
          {&LabStartup::write_common_files, &LabStartup::start_independent_services,
           &LabStartup::start_control_plane, &LabStartup::log_in, &LabStartup::apply_fleet,
-          &LabStartup::make_tokens, &LabStartup::await_control_plane, &LabStartup::await_origins,
-          &LabStartup::apply_link_delays, &LabStartup::start_edges, &LabStartup::start_birds,
-          &LabStartup::start_name_servers, &LabStartup::await_edges, &LabStartup::await_answers}) {
+          &LabStartup::await_control_plane, &LabStartup::await_origins, &LabStartup::apply_link_delays,
+          &LabStartup::start_edges, &LabStartup::start_birds, &LabStartup::start_name_servers,
+          &LabStartup::await_edges, &LabStartup::await_answers}) {
       if (Result<void> done = (this->*step)(); !done) return done;
     }
     return services_.write_world_json();
@@ -87,16 +87,17 @@ class LabStartup {
       };
       if (auto ready = services_.wait_until_ready(first, has_leader); !ready) return ready;
     }
-    // Start only the first control node, so that it becomes the first leader and creates the admin token.
+    // Start only the first control node, so that it becomes the first leader and creates the tokens.
     if (auto started = services_.start(control_); !started) return started;
     return services_.wait_until_ready(control_, [&] {
-      return std::filesystem::exists(folders_.admin_token_file(layout_)) &&
-             std::filesystem::exists(folders_.cluster_ca_file(layout_)) &&
-             accepts_connections(services_.service_network(control_), control_.ipv4(), kControlPort);
+      return std::filesystem::exists(folders_.join_token_file(layout_, ServiceRole::kEdge)) &&
+             std::filesystem::exists(folders_.join_token_file(layout_, ServiceRole::kNameServer));
     });
   }
 
+  // Starts the other nodes of a cluster, and adds them to the login that `init` has written.
   Result<void> log_in() {
+    if (layout_.world.control.size() == 1) return {};
     std::vector<std::string> words = {"login", "--token-file", folders_.admin_token_file(layout_), "--ca",
                                       folders_.cluster_ca_file(layout_)};
     for (const LabService* node : layout_.find_services(ServiceRole::kControl)) {
@@ -107,9 +108,13 @@ class LabStartup {
     return discard_output(services_.run_cli_commands(control_, {words}));
   }
 
+  // Applies the configuration, and replaces its file with the version in force, which may have more keys.
   Result<void> apply_fleet() {
-    return discard_output(
-        services_.run_cli_commands(control_, {{"config", "apply", folders_.fleet_config_file(), "--yes"}}));
+    const std::string file = folders_.fleet_config_file();
+    auto output = services_.run_cli_commands(control_, {{"config", "apply", file, "--yes"}});
+    if (output) output = services_.run_cli_commands(control_, {{"config", "show"}});
+    if (!output) return Failure(output.error());
+    return replace_file_atomically(file, output->front());
   }
 
   // Waits until every control node has the cluster CA, because an edge backs off if it contacts a node that
@@ -121,24 +126,6 @@ class LabStartup {
                accepts_connections(services_.service_network(*node), node->ipv4(), kControlPort);
       };
       if (auto ready = services_.wait_until_ready(*node, is_ready); !ready) return ready;
-    }
-    return {};
-  }
-
-  Result<void> make_tokens() {
-    std::vector<std::vector<std::string>> commands = {
-        {"token", "make", "--name", "name-servers", "--role", "viewer"}};
-    std::vector<std::string> files = {folders_.viewer_token_file()};
-    for (const LabService* edge : layout_.find_services(ServiceRole::kEdge)) {
-      commands.push_back({"edge", "add", edge->name, "--region", layout_.network_names[edge->network_index],
-                          "--address", edge->url(layout_.scheme(), layout_.port()), "--peer",
-                          edge->endpoint(kEdgePeerPort)});
-      files.push_back(folders_.join_token_file(*edge));
-    }
-    const auto tokens = services_.run_cli_commands(control_, commands);
-    if (!tokens) return Failure(tokens.error());
-    for (std::size_t i = 0; i < files.size(); ++i) {
-      if (auto written = replace_file_atomically(files[i], (*tokens)[i]); !written) return written;
     }
     return {};
   }

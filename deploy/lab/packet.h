@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 
 // Accessors for the IPv4, IPv6 and TCP header fields that the lab reads and rewrites.
@@ -16,6 +17,28 @@ std::size_t network_index_of_address(std::string_view address, std::size_t netwo
 inline std::size_t destination_network_index(std::string_view packet, std::size_t network_count) {
   return network_index_of_address(packet_destination(packet), network_count);
 }
+
+inline constexpr unsigned kTcpProtocol = 6, kUdpProtocol = 17;
+
+// The header fields by which network faults select packets.
+struct PacketHeader {
+  struct Endpoint {
+    std::size_t network = 0;
+    unsigned host = 0;       // host number (see network.h), or 0 for an anycast address
+    unsigned anycast = 0;    // number of the anycast address, from 1
+    std::uint16_t port = 0;  // 0 for ICMP, and for fragments after the first
+  };
+  Endpoint source, destination;
+  bool is_v4 = true;
+  unsigned protocol = 0;
+  std::size_t bytes = 0;
+};
+// Reads the header of a packet that travels between two networks. The packet must have a destination.
+PacketHeader read_packet_header(std::string_view packet, std::size_t from, std::size_t to);
+
+// Returns the ICMP message "port unreachable" or "no route" for the sender of the packet (RFC 792, RFC 4443).
+// The packet must have a destination.
+std::string make_unreachable_message(std::string_view packet, bool is_no_route);
 
 // A view of a packet's TCP segment. Skips IPv4 options; does not support IPv6 extension headers.
 class TcpSegment {

@@ -17,6 +17,7 @@ namespace {
 constexpr std::int64_t kNsOfS = 1'000'000'000;
 // Packets read from one network per event loop iteration, so that no network starves the others.
 constexpr int kPacketsPerIteration = 256;
+constexpr std::size_t kMaxDelayedPackets = 100'000;
 
 }  // namespace
 
@@ -24,7 +25,7 @@ PacketRouter::PacketRouter(const std::vector<LabNetwork>& networks, std::uint16_
     : networks_(networks),
       links_(networks.size() * networks.size(), EmulatedLink(system_random())),
       brownouts_(networks.size(), BrownoutInjector(client_port)),
-      losses_(networks.size()),
+
       end_fd_(eventfd(0, EFD_CLOEXEC)) {
   CHECK(end_fd_ >= 0);
   for (const LabNetwork& network : networks) {
@@ -78,9 +79,9 @@ void PacketRouter::set_brownout(std::size_t place, bool on) {
   brownouts_[place].set_enabled(on);
 }
 
-void PacketRouter::set_family_outage(std::size_t place, AddressFamilyOutage loss) {
+void PacketRouter::set_network_faults(std::vector<PacketFilter> faults) {
   const MutexLock lock(mutex_);
-  losses_[place] = loss;
+  faults_ = std::move(faults);
 }
 
 std::string PacketRouter::format_link_stats() const {
@@ -108,18 +109,36 @@ void PacketRouter::read_packets(std::size_t from, std::int64_t now_ns) {
     if (size <= 0) return;
     const std::span<char> bytes(packet, static_cast<std::size_t>(size));
     const std::size_t to = route_packet(from, {bytes.data(), bytes.size()});
-    if (losses_[from].should_drop_outgoing(bytes) ||
-        (to < networks_.size() && losses_[to].should_drop_incoming(bytes)))
-      continue;
     if (to < networks_.size()) brownouts_[to].process_inbound(bytes);
     if (brownouts_[from].pass_or_delay_outbound(bytes, now_ns))
-      enqueue_packet(from, {bytes.data(), bytes.size()}, now_ns);
+      filter_packet(from, {bytes.data(), bytes.size()}, now_ns);
   }
 }
 
-void PacketRouter::enqueue_packet(std::size_t from, std::string_view packet, std::int64_t now_ns) {
+void PacketRouter::filter_packet(std::size_t from, std::string_view packet, std::int64_t now_ns) {
+  using Rejection = config::NetworkFault::Rejection;
   const std::size_t to = route_packet(from, packet);
   if (to >= networks_.size() || to == from) return;
+  const PacketHeader header = read_packet_header(packet, from, to);
+  EmulatedLink& link = links_[from * networks_.size() + to];
+  std::int64_t delay_ns = 0;
+  for (const PacketFilter& filter : faults_) {
+    if (!filter.matches(header)) continue;
+    const config::NetworkFault& fault = filter.fault();
+    delay_ns += fault.delay_ms * 1'000'000;
+    if (static_cast<double>(system_random().next_u64() % 1'000'000) >= fault.loss_percent * 10'000) continue;
+    if (fault.rejection != Rejection::kNone && header.source.port != 0)
+      enqueue_packet(to, from, make_unreachable_message(packet, fault.rejection == Rejection::kNoRoute),
+                     now_ns);
+    return link.count_dropped_packet();
+  }
+  if (delay_ns == 0) return enqueue_packet(from, to, packet, now_ns);
+  if (delayed_.size() >= kMaxDelayedPackets) return link.count_dropped_packet();
+  delayed_.emplace(now_ns + delay_ns, DelayedPacket{from, to, std::string(packet)});
+}
+
+void PacketRouter::enqueue_packet(std::size_t from, std::size_t to, std::string_view packet,
+                                  std::int64_t now_ns) {
   const std::size_t at = from * networks_.size() + to;
   const bool was_idle = links_[at].is_idle();
   links_[at].send(packet, now_ns);
@@ -131,10 +150,14 @@ std::int64_t PacketRouter::release_delayed_packets(std::int64_t now_ns) {
   for (std::size_t from = 0; from < brownouts_.size(); ++from) {
     BrownoutInjector& brownout = brownouts_[from];
     while (brownout.next_delayed_packet_due_ns() <= now_ns)
-      enqueue_packet(from, brownout.pop_delayed_packet(), now_ns);
+      filter_packet(from, brownout.pop_delayed_packet(), now_ns);
     next_ns = std::min(next_ns, brownout.next_delayed_packet_due_ns());
   }
-  return next_ns;
+  for (; !delayed_.empty() && delayed_.begin()->first <= now_ns; delayed_.erase(delayed_.begin())) {
+    const DelayedPacket& packet = delayed_.begin()->second;
+    enqueue_packet(packet.from, packet.to, packet.bytes, now_ns);
+  }
+  return delayed_.empty() ? next_ns : std::min(next_ns, delayed_.begin()->first);
 }
 
 std::int64_t PacketRouter::deliver_due_packets(std::int64_t now_ns) {

@@ -1,15 +1,16 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "deploy/lab/address_family_outage.h"
 #include "deploy/lab/bgp_route_table.h"
 #include "deploy/lab/brownout_injector.h"
 #include "deploy/lab/emulated_link.h"
 #include "deploy/lab/network.h"
+#include "deploy/lab/packet_filter.h"
 #include "lib/base/mutex.h"
 #include "lib/base/thread.h"
 
@@ -34,14 +35,18 @@ class PacketRouter {
   void set_link_shape(const DirectedLinks& links, const LinkShape& shape) EXCLUDES(mutex_);
   void set_link_cut(const DirectedLinks& links, bool cut) EXCLUDES(mutex_);
   void set_brownout(std::size_t place, bool on) EXCLUDES(mutex_);
-  void set_family_outage(std::size_t place, AddressFamilyOutage loss) EXCLUDES(mutex_);
+  // Replaces all network faults.
+  void set_network_faults(std::vector<PacketFilter> faults) EXCLUDES(mutex_);
 
  private:
   void run();
   void read_packets(std::size_t from, std::int64_t now_ns) REQUIRES(mutex_);
   // Returns the index of the packet's destination network, or the number of networks if there is no route.
   std::size_t route_packet(std::size_t from, std::string_view packet) const;
-  void enqueue_packet(std::size_t from, std::string_view packet, std::int64_t now_ns) REQUIRES(mutex_);
+  // Applies the network faults to a packet, and passes it to its link unless they drop or delay it.
+  void filter_packet(std::size_t from, std::string_view packet, std::int64_t now_ns) REQUIRES(mutex_);
+  void enqueue_packet(std::size_t from, std::size_t to, std::string_view packet, std::int64_t now_ns)
+      REQUIRES(mutex_);
   // Delivers the packets that are due. Returns the time at which the next packet is due.
   std::int64_t deliver_due_packets(std::int64_t now_ns) REQUIRES(mutex_);
   std::int64_t release_delayed_packets(std::int64_t now_ns) REQUIRES(mutex_);
@@ -60,7 +65,13 @@ class PacketRouter {
   // Indexes into `links_` of the links with packets in flight.
   std::vector<std::size_t> busy_ GUARDED_BY(mutex_);
   std::vector<BrownoutInjector> brownouts_ GUARDED_BY(mutex_);  // brownout state of each network
-  std::vector<AddressFamilyOutage> losses_ GUARDED_BY(mutex_);  // IPv4 and IPv6 outage state of each network
+  std::vector<PacketFilter> faults_ GUARDED_BY(mutex_);
+  struct DelayedPacket {
+    std::size_t from, to;
+    std::string bytes;
+  };
+  // The packets that network faults delay, by the time at which they enter their link.
+  std::multimap<std::int64_t, DelayedPacket> delayed_ GUARDED_BY(mutex_);
   int end_fd_;
   Thread thread_;
 };

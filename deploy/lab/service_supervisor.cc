@@ -96,14 +96,6 @@ void ServiceSupervisor::send_signal(const LabService& service, int signal) const
   if (const auto running = pids_.find(service.name); running != pids_.end()) ::kill(running->second, signal);
 }
 
-Result<void> ServiceSupervisor::run_ip_command(std::size_t place, std::vector<std::string> words) {
-  words.insert(words.begin(), find_program("ip"));
-  const std::string log = folders_.state + "/ip.log";
-  const auto done = programs_.run_commands(networks_[place], {words}, log);
-  if (!done) return not_done(done.error().context + "." + read_log_tail(log));
-  return {};
-}
-
 Result<void> ServiceSupervisor::wait_until_ready(const LabService& service,
                                                  const std::function<bool()>& is_ready) {
   const bool loads_database = service.service_role == ServiceRole::kNameServer && !layout_.geo.empty();

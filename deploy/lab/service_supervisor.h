@@ -32,8 +32,6 @@ class ServiceSupervisor {
   void send_signal(const LabService& service, int signal) const;
   // Sets an origin's injected faults, which persist across restarts of the origin.
   void set_origin_faults(const LabService& origin, const OriginFaults& faults);
-  // Runs the iproute2 program "ip" with these arguments in the network with index `place`.
-  [[nodiscard]] Result<void> run_ip_command(std::size_t place, std::vector<std::string> words);
 
   // Polls until `is_ready` returns true. Fails if a program exits meanwhile, or after 30 seconds (five
   // minutes for a name server with a GeoIP database).

@@ -52,13 +52,16 @@ Result<void> write_report(const std::string& file, const std::string& text) {
 
 Result<void> run_drill(const CliOptions& options) {
   const bool has_colours = ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr;
+  if (!options.drill.is_lab_drill() &&
+      !(options.drill.dimensions.empty() && options.drill.further_faults.empty()))
+    return make_user_error("--network and --with are for labs: add --fleet, --world or --lab");
   if (!options.drill.log_file.empty() && !options.drill.is_lab_drill())
     return make_user_error("--log is for labs: add --fleet, --world or --lab");
   for (const std::string& file : {options.drill.json_file, options.drill.html_file}) {
     if (auto has_place = check_writable(file); !has_place) return has_place;
   }
   const Result<drill::DrillResult> outcome =
-      options.drill.runs_all_faults  ? drill::run_all_drills(options.drill, has_colours)
+      options.drill.runs_trials      ? drill::run_all_drills(options.drill, has_colours)
       : options.drill.is_lab_drill() ? drill::run_lab_drill(options.drill, open_fleet, has_colours)
                                      : run_fleet_drill(options, open_fleet, has_colours);
   if (!outcome) return Failure(outcome.error());

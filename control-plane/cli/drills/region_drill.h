@@ -10,7 +10,7 @@ class App;
 
 namespace meridian::cli {
 
-// Registers the `meridian drill region NAME` and `meridian drill all` subcommands.
+// Registers the subcommands of `meridian drill`.
 void add_drill_commands(CLI::App& app, CliOptions& options);
 [[nodiscard]] Result<void> run_drill(const CliOptions& options);
 // Runs a failover drill on the real fleet: prints which clients would move, and proceeds only with

@@ -1,5 +1,6 @@
 #include <CLI/CLI.hpp>
 
+#include "config/schema/network_fault.h"
 #include "control-plane/cli/drills/region_drill.h"
 #include "control-plane/cli/durations.h"
 #include "control-plane/drill/fault.h"
@@ -59,12 +60,33 @@ std::pair<CLI::Option*, CLI::Option*> add_own_lab(CLI::App& command, drill::LabO
   return {world, fleet};
 }
 
+// Adds the options of the commands that try many failures.
+void add_trial_options(CLI::App& command, drill::DrillOptions& plan, const std::string& default_rate) {
+  add_own_lab(command, plan.own_lab);
+  command.add_flag("--list", plan.only_lists, "print the failures without trying them");
+  command.add_option("--jobs", plan.jobs, "labs that run at once; default: two for each core, at most 16")
+      ->check(CLI::Range(1, 64));
+  add_time(command, "--before", plan.before_ms, "how long to measure before each fault; default: 6s");
+  command.add_option("--rate", plan.rate, "requests per second of each client; default: " + default_rate)
+      ->check(CLI::Range(1, 200));
+  add_time(command, "--timeout", plan.timeout_ms, "timeout of each request; default: 3s");
+  command
+      .add_option("--path", plan.paths,
+                  "a path that clients ask for; repeatable; default: generated objects, or / with --origin")
+      ->allow_extra_args(false);
+  add_replay_log(command, plan);
+  add_file(command, "--budget", plan.budget_file,
+           "file with limits for each failure; default: clients that honour the TTL recover within the TTL "
+           "plus the detection time");
+  add_file(command, "--json", plan.json_file, "file for the report as JSON");
+  add_file(command, "--html", plan.html_file, "file for the report as one page for browsers");
+}
+
 void add_drill_all(CLI::App& parent, CliOptions& options) {
   drill::DrillOptions& plan = options.drill;
   CLI::App* const all = parent.add_subcommand(
       "all", "try every single failure of a fleet in labs, and report the impact, its cause and a fix");
-  add_own_lab(*all, plan.own_lab);
-  all->add_flag("--list", plan.only_lists, "print the failures without trying them");
+  add_trial_options(*all, plan, "5");
   const auto add_selector = [&](const char* name, std::vector<std::string>& to, const std::string& about) {
     all->add_option(name, to, about + ": KIND, REGION or KIND:REGION; repeatable, or separated by commas")
         ->type_name("FAILURE")
@@ -73,27 +95,67 @@ void add_drill_all(CLI::App& parent, CliOptions& options) {
   };
   add_selector("--only", plan.only, "try only these failures");
   add_selector("--skip", plan.skip, "leave out these failures");
-  all->add_option("--jobs", plan.jobs, "labs that run at once; default: two for each core, at most 16")
-      ->check(CLI::Range(1, 64));
   add_time(*all, "--for", plan.for_ms,
            "how long each fault lasts; default: derived from the TTL and the health settings");
-  add_time(*all, "--before", plan.before_ms, "how long to measure before each fault; default: 6s");
-  all->add_option("--rate", plan.rate, "requests per second of each client; default: 5")
-      ->check(CLI::Range(1, 200));
-  add_time(*all, "--timeout", plan.timeout_ms, "timeout of each request; default: 3s");
-  all->add_option("--path", plan.paths,
-                  "a path that clients ask for; repeatable; default: generated objects, or / with --origin")
-      ->allow_extra_args(false);
-  add_replay_log(*all, plan);
-  add_file(*all, "--budget", plan.budget_file,
-           "file with limits for each failure; default: clients that honour the TTL recover within the TTL "
-           "plus the detection time");
-  add_file(*all, "--json", plan.json_file, "file for the report as JSON");
-  add_file(*all, "--html", plan.html_file, "file for the report as one page for browsers");
   all->callback([&options] {
-    options.drill.runs_all_faults = true;
+    options.drill.runs_trials = true;
     options.command = CliOptions::Command::kDrillRegion;
   });
+}
+
+void add_drill_random(CLI::App& parent, CliOptions& options) {
+  drill::DrillOptions& plan = options.drill;
+  CLI::App* const random = parent.add_subcommand(
+      "random", "search in labs for failures that hurt users, and print the command that replays each");
+  add_trial_options(*random, plan, "2");
+  random
+      ->add_option("--seed", plan.seed, "the same seed and fleet give the same failures; default: a new seed")
+      ->check(CLI::Range(0U, UINT32_MAX).description(""));
+  add_time(*random, "--for", plan.search_ms, "how long to search; default: 10m");
+  random->add_option("--count", plan.count, "try this many failures, however long that takes")
+      ->check(CLI::Range(1, 10'000))
+      ->excludes("--for");
+  random->callback([&options] {
+    options.drill.runs_trials = options.drill.draws_faults = true;
+    options.command = CliOptions::Command::kDrillRegion;
+  });
+}
+
+std::string check_fault_dimensions(const std::string& text) {
+  const Result<config::NetworkFault> fault = config::parse_network_fault(text);
+  return fault ? "" : fault.error().context;
+}
+
+std::string check_further_fault(const std::string& text) {
+  const std::string fault = text.substr(0, text.find(':'));
+  if (fault.size() + 1 >= text.size()) return "'" + text + "': expected FAULT:REGION, such as edge-hang:us";
+  if (config::has_network_fault_syntax(fault)) return check_fault_dimensions(fault);
+  for (const drill::Fault each : drill::kFaults) {
+    if (name_of(each) == fault && each != drill::Fault::kDrain && each != drill::Fault::kFlap) return "";
+  }
+  return "'" + fault + "': expected dimensions, or a kind other than drain and flap";
+}
+
+void add_fault_dimensions(CLI::App& command, drill::DrillOptions& plan) {
+  command
+      .add_option("--network", plan.dimensions,
+                  "in a lab, instead of --kind: a network fault such as direction=in,port=443,loss=30%; the "
+                  "dimensions are at, direction, packets, towards, protocol, port, family, larger-than, "
+                  "loss, delay and reject")
+      ->type_name("DIMENSIONS")
+      ->check(check_fault_dimensions)
+      ->excludes("--kind");
+  const auto add_further = [&plan](const std::vector<std::string>& texts) {
+    for (const std::string& text : texts)
+      plan.further_faults.push_back({text.substr(0, text.find(':')), text.substr(text.find(':') + 1)});
+  };
+  command
+      .add_option_function<std::vector<std::string>>(
+          "--with", add_further,
+          "in a lab: a further fault at the same time, by its kind or dimensions; repeatable")
+      ->type_name("FAULT:REGION")
+      ->allow_extra_args(false)
+      ->check(check_further_fault);
 }
 
 }  // namespace
@@ -113,8 +175,8 @@ void add_drill_commands(CLI::App& app, CliOptions& options) {
       ->add_option("--kind", plan.kind,
                    "the fault; see docs/operate/drills.md. Only `drain` is possible in your fleet, the "
                    "others need a lab")
-      ->required()
       ->check(CLI::IsMember(kinds));
+  add_fault_dimensions(*region, plan);
   CLI::Option* const lab =
       region
           ->add_option(
@@ -173,8 +235,13 @@ void add_drill_commands(CLI::App& app, CliOptions& options) {
            "file with limits for the impact on users; the command fails if one is exceeded");
   add_file(*region, "--json", plan.json_file, "file for the report as JSON");
   add_file(*region, "--html", plan.html_file, "file for the report as one page for browsers");
-  region->callback([&options] { options.command = CliOptions::Command::kDrillRegion; });
+  region->callback([&options] {
+    if (!options.drill.dimensions.empty()) options.drill.kind = name_of(drill::Fault::kNetwork);
+    if (options.drill.kind.empty()) throw CLI::RequiredError("--kind or --network");
+    options.command = CliOptions::Command::kDrillRegion;
+  });
   add_drill_all(*drill, options);
+  add_drill_random(*drill, options);
 }
 
 }  // namespace meridian::cli

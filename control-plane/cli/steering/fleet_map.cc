@@ -8,6 +8,7 @@
 #include "control-plane/steering/fleet/fleet_snapshot.h"
 #include "control-plane/steering/next_map.h"
 #include "control-plane/steering/region_events.h"
+#include "control-plane/steering/sites_without_region.h"
 #include "lib/base/clock.h"
 
 namespace meridian::cli {
@@ -98,6 +99,20 @@ Result<FleetSteeringMap> load_steering_map(const CliOptions& options, const std:
   const auto session = open_api_session(options);
   if (!session) return Failure(session.error());
   return fetch_steering_map(**session);
+}
+
+std::string format_sites_without_region(const control::steering::SteeringSnapshot& snapshot) {
+  const std::vector<std::string> sites = find_sites_without_region(snapshot);
+  if (sites.empty()) return "";
+  return "\n" + control::steering::describe_sites_without_region(sites) +
+         ".\nEvery region that may serve them is dead, draining or without weight, so their clients cannot "
+         "move.\n";
+}
+
+void write_sites_without_region(const control::steering::SteeringSnapshot& snapshot, wire::JsonWriter& to) {
+  to.key("sites_without_region").begin_array();
+  for (const std::string& site : find_sites_without_region(snapshot)) to.string(site);
+  to.end_array();
 }
 
 }  // namespace meridian::cli

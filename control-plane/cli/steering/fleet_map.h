@@ -9,6 +9,7 @@
 #include "control-plane/steering/client_load.h"
 #include "control-plane/steering/snapshot.h"
 #include "lib/base/result.h"
+#include "lib/wire/json.h"
 
 namespace meridian::cli {
 
@@ -38,5 +39,10 @@ FleetSteeringMap replace_fleet_config(FleetSteeringMap map, config::FleetConfig 
 [[nodiscard]] Result<std::unique_ptr<ApiSession>> open_api_session(const CliOptions& options);
 // Loads the steering map from `file`, or from the control plane if `file` is empty.
 [[nodiscard]] Result<FleetSteeringMap> load_steering_map(const CliOptions& options, const std::string& file);
+
+// Returns a paragraph that names the sites without a region, or "" if there are none.
+std::string format_sites_without_region(const control::steering::SteeringSnapshot& snapshot);
+// Writes the member "sites_without_region".
+void write_sites_without_region(const control::steering::SteeringSnapshot& snapshot, wire::JsonWriter& to);
 
 }  // namespace meridian::cli

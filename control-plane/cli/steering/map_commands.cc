@@ -104,7 +104,7 @@ std::string areas_text(const SteeringMap& map, const SteeringModel& world, Steer
   return format_table(rows);
 }
 
-std::string as_json(const SteeringMap& map, const SteeringModel& world,
+std::string as_json(const SteeringMap& map, const SteeringSnapshot& now, const SteeringModel& world,
                     std::optional<SteeringMap::ClassId> only) {
   const std::vector<RegionClientStats> all = client_stats_by_region(map, world, only);
   std::string text;
@@ -118,7 +118,8 @@ std::string as_json(const SteeringMap& map, const SteeringModel& world,
     to.key("kilometres").number(round_to_uint(all[i].clients > 0 ? all[i].kilometres / all[i].clients : 0));
     to.end_object();
   }
-  to.end_array().key("map").raw_json(serialize_steering_map(map)).end_object();
+  write_sites_without_region(now, to.end_array());
+  to.key("map").raw_json(serialize_steering_map(map)).end_object();
   return text + "\n";
 }
 
@@ -138,9 +139,10 @@ Result<void> show_steering_map(const CliOptions& options) {
   }
   if (auto checked = check_geo_data(shown->fleet, options.databases); !checked) return checked;
   const SteeringModel world(now);
-  print(options.json    ? as_json(*map, world, only)
+  print(options.json    ? as_json(*map, now, world, only)
         : options.areas ? areas_text(*map, world, only.value_or(0))
                         : regions_text(*map, world, only, shown->seq.has_value()));
+  if (!options.json) print(format_sites_without_region(now));
   return {};
 }
 

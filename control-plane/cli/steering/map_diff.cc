@@ -168,7 +168,7 @@ std::string text_of_clients(const Moves& moves, const AccessLogClientCounts& log
   return text + "\n\n" + format_table(rows);
 }
 
-std::string as_json(const Moves& moves, bool is_counted) {
+std::string as_json(const Moves& moves, bool is_counted, const SteeringSnapshot& after) {
   constexpr double kMillion = 1'000'000;
   std::string text;
   wire::JsonWriter to(text);
@@ -185,7 +185,8 @@ std::string as_json(const Moves& moves, bool is_counted) {
     }
     to.end_object();
   }
-  to.end_array().end_object();
+  write_sites_without_region(after, to.end_array());
+  to.end_object();
   return text + "\n";
 }
 
@@ -252,12 +253,13 @@ Result<void> diff_steering_maps(const CliOptions& options) {
 
   const Moves moves = log ? moves_of_clients(*before, *after, *log) : moves_of_people(*before, *after);
   if (options.json) {
-    print(as_json(moves, log.has_value()));
+    print(as_json(moves, log.has_value(), after->snapshot));
   } else if (moves.empty()) {
     print("nobody would move\n");
   } else {
     print(log ? text_of_clients(moves, *log) : text_of_people(moves));
   }
+  if (!options.json) print(format_sites_without_region(after->snapshot));
   return {};
 }
 

@@ -9,24 +9,6 @@
 namespace meridian::drill {
 namespace {
 
-DrillSchedule trial_pace(const LabDeployment& setup, const DrillOptions& plan, Fault fault) {
-  constexpr std::int64_t kBeforeMs = 6000, kAfterMs = 1000;
-  // Keep the fault active this much longer than the allowed recovery time, so that a late recovery can be
-  // told from no recovery.
-  constexpr std::int64_t kMarginMs = 6000;
-  constexpr std::uint64_t kRate = 5;
-  std::int64_t for_ms = max_failover_time_ms(setup, fault, plan.timeout_ms) + kMarginMs;
-  // The name servers restart halfway through this fault. If they then answer wrongly, clients notice only
-  // when their cached answers expire. Run one TTL longer to catch that.
-  if (fault == Fault::kDnsRestart) for_ms += setup.ttl_ms;
-  // A flapping fault alternates between outage and reachable periods. Extend it to end after a full outage
-  // period; otherwise its last reachable period would look like a recovery.
-  constexpr std::int64_t kCycleMs = 2 * FaultInjector::kFlapMs;
-  if (fault == Fault::kFlap) for_ms += (kCycleMs + FaultInjector::kFlapMs - for_ms % kCycleMs) % kCycleMs;
-  return {plan.before_ms.value_or(kBeforeMs), plan.for_ms.value_or(for_ms), plan.after_ms.value_or(kAfterMs),
-          plan.rate.value_or(kRate)};
-}
-
 FailureTrial computed_trial(std::string kind, std::string region, const std::optional<FailureCause>& flaw,
                             double share) {
   FailureTrial trial{std::move(kind), std::move(region), std::nullopt};
@@ -45,6 +27,8 @@ bool is_worth_trying(const LabDeployment& setup, const LabDeployment::Region& re
   // Skip a drain that would overload the other regions, because the control plane would refuse it. The
   // separate "overload" trial already reports this lack of capacity.
   if (fault == Fault::kDrain && region.excess > 0) return false;
+  // It also refuses a drain that leaves a site without a region. The trial "kill" names those sites.
+  if (fault == Fault::kDrain && !region.exclusive_sites.empty()) return false;
   if ((region.may_serve && region.load > 0) || region.name == setup.shield) return true;
   return fault == Fault::kKill || fault == Fault::kPartition || !affects_region_edges(fault);
 }
@@ -55,7 +39,8 @@ std::vector<FailureTrial> all_trials(const LabDeployment& setup, const DrillOpti
     for (const LabDeployment::Region& region : setup.regions) {
       const bool is_possible = std::count(region.faults.begin(), region.faults.end(), fault) > 0;
       if (is_possible && is_worth_trying(setup, region, fault))
-        trials.push_back({std::string(name_of(fault)), region.name, fault, trial_pace(setup, plan, fault)});
+        trials.push_back(
+            {std::string(name_of(fault)), region.name, fault, trial_schedule(setup, plan, fault)});
     }
   }
   if (setup.regions.size() < 2) return trials;
@@ -75,6 +60,56 @@ bool is_selected(const FailureTrial& trial, const std::vector<std::string>& sele
 }
 
 }  // namespace
+
+DrillSchedule trial_schedule(const LabDeployment& setup, const DrillOptions& plan, Fault fault) {
+  constexpr std::int64_t kBeforeMs = 6000, kAfterMs = 1000;
+  // Keep the fault active this much longer than the allowed recovery time, so that a late recovery can be
+  // told from no recovery.
+  constexpr std::int64_t kMarginMs = 6000;
+  const std::uint64_t rate = plan.rate.value_or(plan.draws_faults ? 2 : 5);
+  std::int64_t for_ms = max_failover_time_ms(setup, fault, plan.timeout_ms) + kMarginMs;
+  // A partial fault may fail only one request in five, so judge_by_clients() needs this many after the limit.
+  constexpr std::uint64_t kJudgedRequests = 40;
+  if (is_partial_network_fault(fault))
+    for_ms += std::max<std::int64_t>(
+        static_cast<std::int64_t>(kJudgedRequests / rate) * 1000 + plan.timeout_ms - kMarginMs, 0);
+  // The name servers restart halfway through this fault. If they then answer wrongly, clients notice only
+  // when their cached answers expire. Run one TTL longer to catch that.
+  if (fault == Fault::kDnsRestart) for_ms += setup.ttl_ms;
+  // A flapping fault alternates between outage and reachable periods. Extend it to end after a full outage
+  // period; otherwise its last reachable period would look like a recovery.
+  constexpr std::int64_t kCycleMs = 2 * FaultInjector::kFlapMs;
+  if (fault == Fault::kFlap) for_ms += (kCycleMs + FaultInjector::kFlapMs - for_ms % kCycleMs) % kCycleMs;
+  return {plan.before_ms.value_or(kBeforeMs), plan.for_ms.value_or(for_ms), plan.after_ms.value_or(kAfterMs),
+          rate};
+}
+
+std::int64_t estimate_trial_ms(const DrillSchedule& schedule) {
+  constexpr std::int64_t kLabStartMs = 10'000;
+  return kLabStartMs + schedule.before_ms + schedule.for_ms + schedule.after_ms;
+}
+
+std::vector<std::string> trial_arguments(const DrillOptions& plan, const FailureTrial& trial) {
+  std::vector<std::string> words = {"drill", "region", trial.region};
+  const auto add = [&](const char* option, const std::string& value) {
+    if (!value.empty()) words.insert(words.end(), {option, value});
+  };
+  const auto add_ms = [&](const char* option, std::int64_t ms) {
+    add(option, ms % 1000 == 0 ? std::to_string(ms / 1000) + "s" : std::to_string(ms) + "ms");
+  };
+  trial.dimensions.empty() ? add("--kind", trial.kind) : add("--network", trial.dimensions);
+  for (const FurtherFault& further : trial.further_faults) add("--with", further.text());
+  add_ms("--before", trial.schedule.before_ms);
+  add_ms("--for", trial.schedule.for_ms);
+  add_ms("--after", trial.schedule.after_ms);
+  if (plan.timeout_ms != DrillOptions().timeout_ms) add_ms("--timeout", plan.timeout_ms);
+  add("--rate", std::to_string(trial.schedule.rate));
+  add("--log", plan.log_file);
+  add("--budget", plan.budget_file);
+  for (const std::string& path : plan.paths) add("--path", path);
+  words.emplace_back("--allow-idle");
+  return words;
+}
 
 std::string_view name_of(TrialGrade grade) {
   constexpr std::array<std::string_view, 4> kNames = {"not run", "not judged", "passed", "failed"};
@@ -132,8 +167,8 @@ void grade_trial(const LabDeployment& setup, std::string_view report, bool has_b
   if (trial.grade == TrialGrade::kFailed) return;
   if (!seen.has_recovered) return mark_inconclusive("the fault ended before a failover was due: raise --for");
   const LabDeployment::Region* const region = setup.find_region(trial.region);
-  const bool needs_clients = trial.fault && affects_region_edges(*trial.fault) && region != nullptr &&
-                             region->may_serve && region->load > 0;
+  const bool needs_clients = trial.fault && trial.number == 0 && affects_region_edges(*trial.fault) &&
+                             region != nullptr && region->may_serve && region->load > 0;
   if (needs_clients && !seen.had_clients)
     mark_inconclusive("no client of the lab uses " + trial.region +
                       ": add a place near it to the --world file");

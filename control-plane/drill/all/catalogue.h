@@ -30,9 +30,23 @@ struct FailureTrial {
   DrillDiagnosis diagnosis = {};
   std::vector<std::string> reasons = {};  // reasons for the grade; empty if the trial passed
 
-  std::string name() const { return region.empty() ? kind : kind + ":" + region; }
+  // Only drawn failures have these members.
+  std::size_t number = 0;  // position in the sequence of its seed, from 1
+  std::string dimensions = {};
+  std::vector<FurtherFault> further_faults = {};
+  std::string replay_command = {};
+
+  std::string name() const {
+    return kind + (number > 0 ? "-" + std::to_string(number) : "") + (region.empty() ? "" : ":" + region);
+  }
   bool is_conclusive() const { return grade == TrialGrade::kPassed || grade == TrialGrade::kFailed; }
 };
+
+DrillSchedule trial_schedule(const LabDeployment& setup, const DrillOptions& plan, Fault fault);
+// Estimates how long a trial takes, with the start of its lab.
+std::int64_t estimate_trial_ms(const DrillSchedule& schedule);
+// Returns the arguments of `meridian` that run the trial, without those that name its lab.
+std::vector<std::string> trial_arguments(const DrillOptions& plan, const FailureTrial& trial);
 
 // Lists the failure scenarios that the lab supports, filtered by `plan.only` and `plan.skip`. "overload" and
 // "link-cut" need no lab run: they are evaluated from the configuration, and returned as already passed or

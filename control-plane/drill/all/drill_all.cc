@@ -3,12 +3,14 @@
 #include <algorithm>
 
 #include "config/schema/drill_budget.h"
+#include "control-plane/drill/all/random_trials.h"
 #include "control-plane/drill/all/trial_runner.h"
 #include "control-plane/drill/all/trial_summary.h"
 #include "control-plane/drill/environment/lab_process.h"
 #include "control-plane/drill/report/number_format.h"
 #include "control-plane/drill/report/progress.h"
 #include "lib/base/processors.h"
+#include "lib/base/random.h"
 
 namespace meridian::drill {
 namespace {
@@ -29,8 +31,9 @@ DrillResult format_trial_list(const std::vector<FailureTrial>& trials) {
   wire::JsonWriter json(outcome.json);
   json.begin_array();
   for (const FailureTrial& trial : trials) {
-    outcome.text.append(trial.name()).append("\n");
-    json.string(trial.name());
+    const std::string line = trial.number > 0 ? trial.replay_command : trial.name();
+    outcome.text.append(line).append("\n");
+    json.string(line);
   }
   json.end_array();
   outcome.json += "\n";
@@ -38,13 +41,12 @@ DrillResult format_trial_list(const std::vector<FailureTrial>& trials) {
 }
 
 void announce_trials(const std::vector<FailureTrial>& trials, std::size_t jobs) {
-  constexpr std::int64_t kLabStartMs = 10'000;
   std::size_t count = 0;
   std::int64_t sum_ms = 0;
   for (const FailureTrial& trial : trials) {
     if (!trial.fault) continue;
     ++count;
-    sum_ms += kLabStartMs + trial.schedule.before_ms + trial.schedule.for_ms + trial.schedule.after_ms;
+    sum_ms += estimate_trial_ms(trial.schedule);
   }
   if (count == 0) return;
   jobs = std::min(jobs, count);
@@ -54,25 +56,46 @@ void announce_trials(const std::vector<FailureTrial>& trials, std::size_t jobs) 
       " at a time: about " + format_count_with_noun(static_cast<std::uint64_t>(minutes), "minute") + ".");
 }
 
+// Returns how many drawn failures fit into the time of the search. Each job tries at least one.
+std::size_t count_drawn_trials(const LabDeployment& setup, const DrillOptions& plan, std::size_t jobs) {
+  constexpr std::size_t kMaxTrials = 10'000;
+  if (plan.count) return *plan.count;
+  const auto rounds = static_cast<std::size_t>(
+      plan.search_ms / estimate_trial_ms(trial_schedule(setup, plan, Fault::kNetwork)));
+  return std::clamp(rounds * jobs, jobs, kMaxTrials);
+}
+
 }  // namespace
 
 Result<DrillResult> run_all_drills(const DrillOptions& plan, bool has_colours) {
   if (plan.own_lab.lab_config_file().empty())
-    return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "drill all needs --fleet FILE or --world FILE");
+    return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "this drill needs --fleet FILE or --world FILE");
   if (!plan.budget_file.empty()) {
     if (const auto budget = config::load_drill_budget(plan.budget_file); !budget)
       return Failure(budget.error());
   }
   Result<LabDeployment> setup = inspect_lab_deployment(plan.own_lab);
   if (!setup) return Failure(setup.error());
-  Result<std::vector<FailureTrial>> trials = list_failure_trials(*setup, plan);
-  if (!trials) return Failure(trials.error());
-  if (plan.only_lists) return format_trial_list(*trials);
-  TrialSummary overview{plan.own_lab.lab_config_file(), *std::move(setup), plan.budget_file, plan.timeout_ms,
-                        *std::move(trials)};
   // By default, run two labs per core and at most 16: a lab is mostly idle, but needs a few hundred MiB of
   // memory.
   const std::size_t jobs = plan.jobs.value_or(std::clamp(2 * available_processors(), 2U, 16U));
+  std::optional<std::uint64_t> seed;
+  if (plan.draws_faults) {
+    seed = plan.seed.value_or(system_random().next_u64() % 1'000'000);
+    ProgressPrinter().print_message("The seed is " + std::to_string(*seed) + ".");
+  }
+  Result<std::vector<FailureTrial>> trials =
+      seed ? draw_failure_trials(*setup, plan, *seed, count_drawn_trials(*setup, plan, jobs))
+           : list_failure_trials(*setup, plan);
+  if (!trials) return Failure(trials.error());
+  if (plan.only_lists) return format_trial_list(*trials);
+  TrialSummary overview{plan.own_lab.lab_config_file(),
+                        *std::move(setup),
+                        plan.budget_file,
+                        plan.timeout_ms,
+                        *std::move(trials),
+                        seed};
+
   TrialRunner runner(overview.setup, plan, overview.trials);
   announce_trials(overview.trials, jobs);
   runner.run(jobs);

@@ -4,8 +4,8 @@
 
 namespace meridian::drill {
 
-// Implements `meridian drill all`: injects each single failure of a fleet in a lab, and reports progress on
-// standard error.
+// Implements `meridian drill all` and `meridian drill random`: injects each failure of a fleet in a lab, and
+// reports progress on standard error.
 [[nodiscard]] Result<DrillResult> run_all_drills(const DrillOptions& plan, bool has_colours);
 
 }  // namespace meridian::drill

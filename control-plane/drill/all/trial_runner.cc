@@ -16,30 +16,6 @@
 #include "lib/base/thread.h"
 
 namespace meridian::drill {
-namespace {
-
-std::vector<std::string> drill_command(const DrillOptions& plan, const std::string& lab,
-                                       const FailureTrial& trial) {
-  std::vector<std::string> words = {"/proc/self/exe", "--output", "json", "drill", "region", trial.region};
-  const auto add = [&](const char* option, const std::string& value) {
-    if (!value.empty()) words.insert(words.end(), {option, value});
-  };
-  const auto add_ms = [&](const char* option, std::int64_t ms) { add(option, std::to_string(ms) + "ms"); };
-  add("--kind", trial.kind);
-  add("--lab", lab);
-  add_ms("--before", trial.schedule.before_ms);
-  add_ms("--for", trial.schedule.for_ms);
-  add_ms("--after", trial.schedule.after_ms);
-  add_ms("--timeout", plan.timeout_ms);
-  add("--rate", std::to_string(trial.schedule.rate));
-  add("--log", plan.log_file);
-  add("--budget", plan.budget_file);
-  for (const std::string& path : plan.paths) add("--path", path);
-  words.emplace_back("--allow-idle");
-  return words;
-}
-
-}  // namespace
 
 TrialRunner::TrialRunner(const LabDeployment& setup, const DrillOptions& plan,
                          std::vector<FailureTrial>& trials)
@@ -114,7 +90,9 @@ void TrialRunner::run_worker(bool may_retry, bool is_parallel) {
     if (trial->grade == TrialGrade::kNotRun) return;
     const bool never_injected =
         trial->grade == TrialGrade::kInconclusive && trial->diagnosis.evidence.fault_us == 0;
-    const bool was_starved = is_parallel && trial->grade != TrialGrade::kPassed && pressure.is_overloaded();
+    // A search spends its time on new failures, and prints the command that repeats one.
+    const bool was_starved =
+        is_parallel && !plan_.draws_faults && trial->grade != TrialGrade::kPassed && pressure.is_overloaded();
     const MutexLock lock(mutex_);
     if (may_retry && (never_injected || was_starved)) {
       ProgressPrinter().print_message(format_progress_line(*trial) +
@@ -148,12 +126,14 @@ void TrialRunner::run_trial(FailureTrial& trial) {
 Result<std::string> TrialRunner::run_drill_process(const std::string& lab, const FailureTrial& trial) {
   constexpr int kOverBudget = 6;
   const ChildOutputCapture output, errors;
+  std::vector<std::string> words = trial_arguments(plan_, trial);
+  words.insert(words.begin(), {"/proc/self/exe", "--output", "json"});
+  words.insert(words.end(), {"--lab", lab});
   pid_t pid = -1;
   {
     const MutexLock lock(mutex_);
     if (is_interrupted_) return fail(ErrorCode::kClosed, ErrorSource::kOperator, "interrupted");
-    const Result<pid_t> started =
-        spawn_process(drill_command(plan_, lab, trial), -1, output.fd(), errors.fd());
+    const Result<pid_t> started = spawn_process(std::move(words), -1, output.fd(), errors.fd());
     if (!started) return Failure(started.error());
     pid = *started;
     drills_.insert(pid);

@@ -55,8 +55,9 @@ std::vector<FailureCauseWithTrials> failure_cause_groups(const TrialSummary& sum
     std::vector<FailureCause> causes;
     if (trial->grade == TrialGrade::kFailed) {
       const std::vector<FailureCause>& found = trial->diagnosis.causes;
-      std::copy_if(found.begin(), found.end(), std::back_inserter(causes),
-                   [&](const FailureCause& each) { return each.is_flaw || &each == &found.front(); });
+      std::copy_if(found.begin(), found.end(), std::back_inserter(causes), [&](const FailureCause& each) {
+        return each.is_flaw || &each == &found.front() || each.label == kMissedMoveLabel;
+      });
     }
     if (causes.empty() || !causes.front().is_flaw) {
       std::string reasons = trial->grade == TrialGrade::kFailed ? "Over budget" : "Reason";
@@ -85,8 +86,10 @@ std::vector<FailureCauseWithTrials> improvement_suggestions(const TrialSummary& 
 
 std::string summary_headline(const TrialSummary& summary) {
   const std::size_t passed = summary.count_trials_with_grade(TrialGrade::kPassed);
-  std::string text = summary.source + " survives " + format_count(passed) + " of " +
-                     format_count_with_noun(summary.trials.size(), "single failure") + ".";
+  std::string text =
+      summary.source + " survives " + format_count(passed) + " of " +
+      format_count_with_noun(summary.trials.size(), summary.seed ? "random failure" : "single failure") +
+      (summary.seed ? " (seed " + std::to_string(*summary.seed) + ")." : ".");
   const auto add = [&](TrialGrade grade, const char* words) {
     if (summary.count_trials_with_grade(grade) > 0)
       text += std::string(" ") + words + format_count(summary.count_trials_with_grade(grade)) + ".";
@@ -100,27 +103,39 @@ std::string summary_headline(const TrialSummary& summary) {
 std::vector<std::string> summary_notes(const TrialSummary& summary) {
   const LabDeployment& setup = summary.setup;
   std::vector<std::string> notes;
-  if (summary.budget_file.empty()) {
+  if (summary.budget_file.empty() && summary.seed) {
     notes.push_back(
         "Default budget: clients that honour the TTL recover within " +
-        format_duration_us(max_failover_time_ms(setup, Fault::kKill, summary.timeout_ms) * 1000) +
-        " (detection, propagation, TTL and one request timeout). Brownouts, flaps and faults of a site or an "
-        "origin get longer. Clients that ignore the TTL are shown, but not judged.");
+        format_duration_us(max_failover_time_ms(setup, Fault::kNetwork, summary.timeout_ms) * 1000) +
+        ", and none does worse than without failover.");
+  } else if (summary.budget_file.empty()) {
+    notes.push_back("Default budget: clients that honour the TTL recover within " +
+                    format_duration_us(max_failover_time_ms(setup, Fault::kKill, summary.timeout_ms) * 1000) +
+                    " (detection, propagation, TTL and one request timeout). Brownouts, flaps, partial "
+                    "network faults and faults of a site or an "
+                    "origin get longer. Clients that ignore the TTL are shown, but not judged.");
   } else {
     notes.push_back("Budget: " + summary.budget_file +
                     ". Clients that honour the TTL must also recover while the fault lasts.");
   }
-  notes.emplace_back(setup.has_capacities
-                         ? "`overload` and `link-cut` are computed from the configuration, without a lab."
-                         : "No region has a `capacity`, so spare capacity was not checked. `link-cut` is "
-                           "computed from the configuration, without a lab.");
+  if (!summary.seed) {
+    notes.emplace_back(setup.has_capacities
+                           ? "`overload` and `link-cut` are computed from the configuration, without a lab."
+                           : "No region has a `capacity`, so spare capacity was not checked. `link-cut` is "
+                             "computed from the configuration, without a lab.");
+  }
   if (setup.sites > 1) notes.push_back("Only the site " + setup.site + " was drilled; --site names another.");
+  for (const LabDeployment::Region& region : setup.regions) {
+    if (!region.exclusive_sites.empty()) notes.push_back(region.describe_exclusive_sites());
+  }
   notes.insert(notes.end(), setup.notes.begin(), setup.notes.end());
   return notes;
 }
 
 std::string format_progress_line(const FailureTrial& trial) {
-  std::string line = trial.name() + " " + std::string(name_of(trial.grade));
+  std::string line = trial.name() + (trial.dimensions.empty() ? "" : " " + trial.dimensions);
+  for (const FurtherFault& further : trial.further_faults) line.append(" with ").append(further.text());
+  line.append(" ").append(name_of(trial.grade));
   for (std::size_t i = 0; i < trial.reasons.size(); ++i)
     line.append(i == 0 ? ": " : "; ").append(trial.reasons[i]);
   return line;
@@ -137,14 +152,26 @@ std::vector<const FailureTrial*> trials_by_severity(const TrialSummary& summary)
   return sorted;
 }
 
+std::vector<const FailureTrial*> trials_to_replay(const TrialSummary& summary) {
+  std::vector<const FailureTrial*> trials = trials_by_severity(summary);
+  std::erase_if(trials, [](const FailureTrial* trial) {
+    return trial->number == 0 || trial->grade == TrialGrade::kNotRun ||
+           (trial->grade == TrialGrade::kPassed && trial->diagnosis.evidence.affected_share == 0);
+  });
+  return trials;
+}
+
 std::string to_json(const TrialSummary& summary) {
   std::string text;
   wire::JsonWriter to(text);
   to.begin_object().key("format").number(1).key("site").string(summary.setup.site);
+  if (summary.seed) to.key("seed").number(*summary.seed);
   to.key("summary").string(summary_headline(summary)).key("failures").begin_array();
   for (const FailureTrial& trial : summary.trials) {
     to.begin_object().key("name").string(trial.name()).key("kind").string(trial.kind);
     to.key("region").string(trial.region).key("result").string(name_of(trial.grade));
+    write_fault_details(trial.dimensions, trial.further_faults, to);
+    if (trial.number > 0) to.key("replay").string(trial.replay_command);
     to.key("measured").boolean(trial.fault.has_value()).key("reasons").begin_array();
     for (const std::string& reason : trial.reasons) to.string(reason);
     to.end_array();

@@ -5,7 +5,7 @@
 
 #include "control-plane/drill/all/catalogue.h"
 
-// The summary report of `meridian drill all`.
+// The summary report of `meridian drill all` and `meridian drill random`.
 namespace meridian::drill {
 
 struct TrialSummary {
@@ -14,6 +14,7 @@ struct TrialSummary {
   std::string budget_file;  // empty means the default budget
   std::int64_t timeout_ms = 0;
   std::vector<FailureTrial> trials;
+  std::optional<std::uint64_t> seed = std::nullopt;  // set if the failures were drawn
 
   std::size_t count_trials_with_grade(TrialGrade grade) const;
 };
@@ -34,6 +35,8 @@ std::vector<FailureCauseWithTrials> failure_cause_groups(const TrialSummary& ove
 // improvement.
 std::vector<FailureCauseWithTrials> improvement_suggestions(const TrialSummary& overview);
 
+// Returns the drawn trials that hurt users or have no result, worst first.
+std::vector<const FailureTrial*> trials_to_replay(const TrialSummary& overview);
 std::string summary_headline(const TrialSummary& overview);
 std::vector<std::string> summary_notes(const TrialSummary& overview);
 std::string format_progress_line(const FailureTrial& trial);

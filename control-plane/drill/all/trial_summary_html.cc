@@ -6,6 +6,7 @@ namespace {
 
 // On narrow screens each table row wraps into three lines: name and result, figures, cause.
 constexpr std::string_view kOverviewStyle = R"(h3{font-size:15px;margin:14px 0 0}
+li code{white-space:normal;overflow-wrap:anywhere}
 @media(max-width:760px){.figures td[data-head]:nth-child(-n+2):before{display:none}
 .figures td[data-head]:nth-child(2){text-align:right}
 .figures td[data-head]:nth-child(n+3):nth-child(-n+5){flex:1 0 26%}}
@@ -45,9 +46,16 @@ std::string to_html(const TrialSummary& overview) {
   std::string body = html::render_element("p", "faint", "Meridian drill of the site " + overview.setup.site);
   body += html::render_element("h1", "", summary_headline(overview)) + problem_section(overview);
   body += html::render_section(failure_table(overview));
+  std::vector<std::string> replays;
+  for (const FailureTrial* trial : trials_to_replay(overview))
+    replays.push_back(trial->name() + " " + std::string(name_of(trial->grade)) + ": `" +
+                      trial->replay_command + "`");
+  body += html::render_list("Replay", replays);
   body += html::render_list("Within the budget, but could be shorter", improvements);
   body += html::render_list("Notes", summary_notes(overview));
-  return html::render_page("Drill: all failures of " + overview.setup.site, kOverviewStyle, body);
+  return html::render_page(
+      (overview.seed ? "Drill: random failures of " : "Drill: all failures of ") + overview.setup.site,
+      kOverviewStyle, body);
 }
 
 }  // namespace meridian::drill

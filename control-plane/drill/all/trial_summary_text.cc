@@ -68,6 +68,11 @@ std::string to_text(const TrialSummary& overview, bool has_colours) {
     text.append(wrap_paragraph("  - ", head)).append(wrap_paragraph("    ", advice.cause.why));
     if (!advice.cause.fix.empty()) text += wrap_paragraph("    Fix: ", advice.cause.fix);
   }
+  const std::vector<const FailureTrial*> replays = trials_to_replay(overview);
+  if (!replays.empty()) text += "\nReplay\n";
+  for (const FailureTrial* trial : replays)
+    text += "  # " + trial->name() + " " + std::string(name_of(trial->grade)) + "\n  " +
+            trial->replay_command + "\n";
   if (!improvements.empty()) text += "\nWithin the budget, but could be shorter\n";
   for (const FailureCauseWithTrials& advice : improvements)
     text += wrap_paragraph("  - ", advice.cause.label + ": " + advice.cause.fix);

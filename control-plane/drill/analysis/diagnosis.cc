@@ -19,7 +19,8 @@ class CauseFinder {
 
   std::vector<FailureCause> causes() const {
     std::vector<FailureCause> found;
-    for (const std::optional<FailureCause>& flaw : {shield(), origins(), serving_regions(), name_servers()}) {
+    for (const std::optional<FailureCause>& flaw :
+         {harmful_move(), shield(), origins(), serving_regions(), name_servers()}) {
       if (flaw) found.push_back(*flaw);
     }
     if (found.empty() && evidence_.last_failure_us > 0) {
@@ -27,6 +28,9 @@ class CauseFinder {
         found.push_back(unstable_verdict());
       else
         found.push_back(evidence_.has_recovered ? delay() : no_failover());
+    }
+    for (const std::optional<FailureCause>& cause : {missed_move(), other_sites()}) {
+      if (cause) found.push_back(*cause);
     }
     if (std::optional<FailureCause> shortage = detect_failover_capacity_gap(setup_, name_);
         shortage && loses_region()) {
@@ -58,6 +62,33 @@ class CauseFinder {
                        [&](const LabDeployment::Origin& each) { return each.region == name_; });
   }
 
+  bool has_lasting_network_errors() const {
+    return is_partial_network_fault(evidence_.fault) && !evidence_.has_recovered;
+  }
+
+  std::optional<FailureCause> harmful_move() const {
+    if (evidence_.findings.harmful_move.empty()) return std::nullopt;
+    return FailureCause{"worse than no failover", evidence_.findings.harmful_move, "observe",
+                        "Add an observer in another location: a region, or a node with `observe`.", true};
+  }
+
+  std::optional<FailureCause> missed_move() const {
+    if (evidence_.findings.missed_move.empty()) return std::nullopt;
+    return FailureCause{
+        kMissedMoveLabel, evidence_.findings.missed_move, "observe",
+        "Run an observer in the network of these clients, or be ready to use `meridian region drain`."};
+  }
+
+  // Names the sites that only this region may serve. serving_regions() covers the drilled site.
+  std::optional<FailureCause> other_sites() const {
+    const LabDeployment::Region* const region = setup_.find_region(name_);
+    if (region == nullptr || !loses_region() || region->exclusive_sites.empty() ||
+        region->exclusive_sites == std::vector{setup_.site})
+      return std::nullopt;
+    return FailureCause{"sites without a region", region->describe_exclusive_sites(), "serve_from",
+                        "Let a second region serve them: see `serve_from` and `regions`.", true};
+  }
+
   std::optional<FailureCause> shield() const {
     if (setup_.shield != name_ || !(loses_region() || evidence_.fault == Fault::kOriginCut))
       return std::nullopt;
@@ -75,7 +106,8 @@ class CauseFinder {
 
   std::optional<FailureCause> origins() const {
     if (!has_all_origins() ||
-        !(is_whole_region_outage(evidence_.fault) || evidence_.fault == Fault::kOrigin503))
+        !(is_whole_region_outage(evidence_.fault) || evidence_.fault == Fault::kOrigin503 ||
+          (has_lasting_network_errors() && evidence_.fails_elsewhere)))
       return std::nullopt;
     return FailureCause{
         "single origin region",
@@ -98,8 +130,10 @@ class CauseFinder {
   }
 
   std::optional<FailureCause> name_servers() const {
-    if (!is_whole_region_outage(evidence_.fault) || setup_.has_outside_name_server ||
-        !is_only(&LabDeployment::Region::has_name_server))
+    const bool loses_dns =
+        is_whole_region_outage(evidence_.fault) ||
+        (has_lasting_network_errors() && evidence_.last_outcome == RequestOutcome::kNoAddress);
+    if (!loses_dns || setup_.has_outside_name_server || !is_only(&LabDeployment::Region::has_name_server))
       return std::nullopt;
     return FailureCause{"single DNS region",
                         "Every name server is in " + name_ + ". Without it, no client can resolve the site.",

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "control-plane/drill/analysis/client_oracle.h"
 #include "control-plane/drill/analysis/record.h"
 #include "lib/wire/json.h"
 #include "lib/wire/verdict.h"
@@ -48,7 +49,12 @@ struct FaultEvidence {
   // The region's health state and votes near the end of the fault; nullopt if the control plane did not
   // respond.
   std::optional<wire::RegionHealthVerdict> verdict;
+  std::vector<std::string> problems;  // kinds of the problems that were open at the same time
+  ClientOracleFindings findings;
 };
+
+// The label of the cause for ClientOracleFindings::missed_move.
+inline constexpr const char* kMissedMoveLabel = "another region could serve";
 
 struct FailureCause {
   std::string label;    // short label for tables, such as "single origin region"
@@ -80,6 +86,9 @@ std::optional<FailureCause> detect_too_few_health_observers(const LabDeployment&
 // Returns one line per cause, with its fix.
 std::vector<std::string> format_failure_causes(const DrillDiagnosis& diagnosis);
 
+// Writes the members "network" and "with", if the drill has such faults.
+void write_fault_details(const std::string& dimensions, const std::vector<FurtherFault>& further,
+                         wire::JsonWriter& to);
 void write_json(const FailureCause& cause, wire::JsonWriter& to);
 void write_json(const DrillDiagnosis& diagnosis, wire::JsonWriter& to);
 // Parses a DrillDiagnosis from the JSON that write_json() produced; only the causes and impact figures are

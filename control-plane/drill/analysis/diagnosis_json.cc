@@ -6,6 +6,15 @@
 
 namespace meridian::drill {
 
+void write_fault_details(const std::string& dimensions, const std::vector<FurtherFault>& further,
+                         wire::JsonWriter& to) {
+  if (!dimensions.empty()) to.key("network").string(dimensions);
+  if (further.empty()) return;
+  to.key("with").begin_array();
+  for (const FurtherFault& each : further) to.string(each.text());
+  to.end_array();
+}
+
 void write_json(const FailureCause& cause, wire::JsonWriter& to) {
   to.begin_object().key("label").string(cause.label).key("why").string(cause.why);
   to.key("setting").string(cause.setting).key("fix").string(cause.fix);
@@ -24,7 +33,9 @@ void write_json(const DrillDiagnosis& diagnosis, wire::JsonWriter& to) {
       .key("ignoring_ttl_us")
       .integer(evidence.stale_last_failure_us);
   to.key("fault_us").integer(evidence.fault_us).key("limit_us").integer(evidence.limit_us);
-  to.key("causes").begin_array();
+  to.key("problems").begin_array();
+  for (const std::string& kind : evidence.problems) to.string(kind);
+  to.end_array().key("causes").begin_array();
   for (const FailureCause& cause : diagnosis.causes) write_json(cause, to);
   to.end_array().end_object();
 }
@@ -44,6 +55,7 @@ std::optional<DrillDiagnosis> parse_diagnosis(const wire::Json& json) {
   evidence.fault_us = time_us("fault_us");
   evidence.limit_us = time_us("limit_us");
   if (!fields.ok()) return std::nullopt;
+  for (const wire::Json& kind : json_array_items(&json, "problems")) evidence.problems.push_back(kind.text());
   for (const wire::Json& cause : json_array_items(&json, "causes")) {
     const wire::Json* const flaw = cause.find("flaw");
     diagnosis.causes.push_back({json_field_text(&cause, "label"), json_field_text(&cause, "why"),

@@ -82,16 +82,35 @@ OriginLoad origin_load(const DrillMeasurements& record, const Span& span) {
 
 struct Outages {
   std::int64_t total_us = 0;
-  double failed_share = 0;  // fraction of the total outage time in which requests failed
+  double failed_share = 0;  // fraction of the requests that failed in the outage with the most failures
+};
+
+// A series of failures. Positions count a client's requests since the fault began.
+struct FailureSeries {
+  std::size_t first = 0, last = 0, failures = 0;
+
+  // A series begins with a failure by definition, so only the requests after that one are a fair sample. A
+  // short series long after the start of the fault is more likely noise, and is measured over kMinRequests.
+  double failed_share(std::size_t all_requests) const {
+    constexpr std::size_t kMinRequests = 20;
+    if (failures == 1) return 1 / static_cast<double>(all_requests);
+    return static_cast<double>(failures - 1) /
+           static_cast<double>(std::max(last - first, std::min(last, kMinRequests)));
+  }
 };
 // Sums up one client's outages. `samples` must be ordered by time.
 Outages sum_outages(const DrillMeasurements& record, const std::vector<RequestSample>& samples) {
   const std::int64_t max_gap_us = std::max(2 * kSecondUs, 8 * record.interval_us);
   std::int64_t total_us = 0;
-  std::int64_t failed_us = 0;
+  std::size_t requests = 0;
+  FailureSeries series, largest;
   const RequestSample* last = nullptr;
   for (const RequestSample& sample : samples) {
-    if (sample.succeeded() || record.drill_phase_for_sample(sample) == DrillPhase::kBefore) continue;
+    if (record.drill_phase_for_sample(sample) == DrillPhase::kBefore) continue;
+    // A request that was in flight may have passed the faulty place already.
+    if (sample.succeeded() && sample.planned_us < record.fault_us + record.interval_us) continue;
+    const std::size_t position = requests++;
+    if (sample.succeeded()) continue;
     // For a request that was in flight when the fault began, count only the time after the fault.
     const std::int64_t early_us = std::max<std::int64_t>(record.fault_us - sample.planned_us, 0);
     const std::int64_t own_us = std::max<std::int64_t>(record.interval_us - early_us, 1);
@@ -101,11 +120,13 @@ Outages sum_outages(const DrillMeasurements& record, const std::vector<RequestSa
       total_us += std::max<std::int64_t>(sample.planned_us - good_from_us, 0);
     }
     total_us += own_us;
-    failed_us += own_us;
+    series = continues ? FailureSeries{series.first, position, series.failures + 1}
+                       : FailureSeries{position, position, 1};
+    if (series.failures > largest.failures) largest = series;
     last = &sample;
   }
   if (last == nullptr) return {};
-  return {total_us, static_cast<double>(failed_us) / static_cast<double>(total_us)};
+  return {total_us, largest.failed_share(requests)};
 }
 
 }  // namespace
@@ -138,7 +159,11 @@ bool DrillAnalyzer::did_region_serve_before_fault(std::size_t client, std::uint1
 }
 
 bool DrillAnalyzer::was_served_by_faulty_region(std::size_t client) const {
-  return did_region_serve_before_fault(client, static_cast<std::uint16_t>(record_.region));
+  const auto served = [&](std::size_t region) {
+    return did_region_serve_before_fault(client, static_cast<std::uint16_t>(region));
+  };
+  return served(record_.region) ||
+         std::any_of(record_.further_regions.begin(), record_.further_regions.end(), served);
 }
 
 std::optional<ClientRegionChange> DrillAnalyzer::first_region_change(std::size_t client) const {
@@ -148,7 +173,8 @@ std::optional<ClientRegionChange> DrillAnalyzer::first_region_change(std::size_t
   });
   if (homes_[client].empty() || moved == samples.end()) return std::nullopt;
   const bool was_needed = was_served_by_faulty_region(client);
-  const std::uint16_t from = was_needed ? static_cast<std::uint16_t>(record_.region) : homes_[client].front();
+  const auto faulty = static_cast<std::uint16_t>(record_.region);
+  const std::uint16_t from = did_region_serve_before_fault(client, faulty) ? faulty : homes_[client].front();
   return ClientRegionChange{client, from, moved->served_by, moved->ended_us(), was_needed};
 }
 

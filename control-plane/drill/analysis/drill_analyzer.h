@@ -30,7 +30,8 @@ struct LatencyPercentiles {
 // outage; they occur, for example, when only one of several edges is dead.
 struct UserOutageStats {
   // Fraction of all users affected, from 0 to 1. A client counts only partly if some requests succeeded
-  // during its outages: it is weighted by the fraction that failed.
+  // during its main outage: it is weighted by the fraction that failed. Stray failures, which a busy machine
+  // causes for any client, count only by their frequency.
   double users = 0;
   // Median and maximum total outage time per user, among the users who had an outage.
   std::int64_t median_us = 0;
@@ -94,7 +95,8 @@ class DrillAnalyzer {
   const DrillMeasurements& measurements() const { return record_; }
   // Returns a client's samples in order of their scheduled time.
   const std::vector<RequestSample>& client_samples(std::size_t client) const { return by_client_[client]; }
-  // Returns true if the region with the injected fault served this client before the fault began.
+  bool did_region_serve_before_fault(std::size_t client, std::uint16_t region) const;
+  // Returns true if a region with an injected fault served this client before the fault began.
   bool was_served_by_faulty_region(std::size_t client) const;
   // Computes the statistics of the clients for which `include` returns true.
   ClientImpactStats impact_stats(const std::function<bool(std::size_t client)>& include) const;
@@ -104,7 +106,6 @@ class DrillAnalyzer {
   std::vector<ClientRegionChange> region_changes() const;
 
  private:
-  bool did_region_serve_before_fault(std::size_t client, std::uint16_t region) const;
   std::optional<ClientRegionChange> first_region_change(std::size_t client) const;
   std::int64_t longest_blackout_us(std::size_t client) const;
   std::optional<std::int64_t> hit_ratio_recovery_us(double share_before) const;

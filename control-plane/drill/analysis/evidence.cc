@@ -23,9 +23,12 @@ void drop_isolated_failures(FailedSamples& failed, std::int64_t fault_us) {
   std::sort(failed.begin(), failed.end(),
             [](const RequestSample* a, const RequestSample* b) { return a->planned_us < b->planned_us; });
   while (!failed.empty()) {
-    const std::int64_t before_us = failed.size() > 1 ? failed[failed.size() - 2]->planned_us : fault_us;
-    if (failed.back()->planned_us - before_us <= kFailureGapUs) return;
-    failed.pop_back();
+    // Clients that share a request each have a sample of it.
+    const std::int64_t last_us = failed.back()->planned_us;
+    const auto earlier = std::find_if(failed.rbegin(), failed.rend(),
+                                      [&](const RequestSample* each) { return each->planned_us < last_us; });
+    if (last_us - (earlier == failed.rend() ? fault_us : (*earlier)->planned_us) <= kFailureGapUs) return;
+    failed.erase(earlier.base(), failed.end());
   }
 }
 

@@ -19,4 +19,11 @@ std::string_view name_of(RequestOutcome end) {
   return kNames[static_cast<std::size_t>(end)];
 }
 
+std::string DrillMeasurements::describe_faults() const {
+  std::string details = dimensions;
+  for (const FurtherFault& further : further_faults)
+    details.append(details.empty() ? "with " : " with ").append(further.text());
+  return std::string(describe(fault)) + (details.empty() ? "" : " (" + details + ")");
+}
+
 }  // namespace meridian::drill

@@ -76,6 +76,9 @@ struct RequestSample {
 
   // True if this sample duplicates another client's sample, because both shared one request.
   bool is_copy = false;
+  bool is_stalled = false;  // true if the request failed while the machine paused the drill itself
+  // For a request that ignores DNS, the position of its address in TrafficSettings::pinned_addresses, from 1.
+  std::uint16_t pinned_address = 0;
 
   bool succeeded() const { return outcome == RequestOutcome::kGood; }
   std::int64_t ended_us() const { return planned_us + latency_us; }
@@ -102,10 +105,14 @@ inline constexpr std::size_t kPhases = 3;
 
 struct DrillMeasurements {
   Fault fault = Fault::kKill;
+  std::string dimensions;  // of Fault::kNetwork
+  std::vector<FurtherFault> further_faults;
+  std::vector<std::size_t> further_regions;  // indexes of the other regions that have a fault
   std::vector<SimulatedClient> clients;
   std::int64_t interval_us = 1;  // time between two requests of one client
   std::size_t region = 0;        // index of the region with the fault
   std::vector<RequestSample> samples;
+  std::vector<RequestSample> pinned_samples;  // requests that test which edges could serve a failing client
   std::vector<OriginRequestCount> origins;  // request counts of the origins, ordered by time for each origin
 
   // Load reports of the regions, ordered by time for each region; real fleets only.
@@ -116,6 +123,9 @@ struct DrillMeasurements {
   std::int64_t fault_us = INT64_MAX;
   std::int64_t heal_us = INT64_MAX;
   std::int64_t end_us = 0;
+
+  // Returns a description that can follow the name of the region, such as "was killed".
+  std::string describe_faults() const;
 
   // Returns a sample's phase. A request in flight when the fault began counts as during the fault.
   DrillPhase drill_phase_for_sample(const RequestSample& sample) const {

@@ -4,10 +4,12 @@
 
 namespace meridian::drill {
 
-FaultInjector::FaultInjector(EventLoop& loop, Fault fault, std::string region, LabConnection* lab,
+FaultInjector::FaultInjector(EventLoop& loop, Fault fault, const DrillOptions& plan, LabConnection* lab,
                              ControlPlaneClient* fleet, Handlers handlers)
     : fault_(fault),
-      region_(std::move(region)),
+      region_(plan.region),
+      dimensions_(plan.dimensions),
+      further_faults_(plan.further_faults),
       lab_(lab),
       handlers_(std::move(handlers)),
       flap_(loop, [this] { toggle_network_partition(); }),
@@ -15,7 +17,18 @@ FaultInjector::FaultInjector(EventLoop& loop, Fault fault, std::string region, L
   if (fault == Fault::kDrain) drain_lease_.emplace(loop, region_, *fleet, handlers_.on_refusal);
 }
 
-void FaultInjector::begin(std::int64_t for_ms, Done done) {
+void FaultInjector::begin(std::int64_t for_ms, Done done) { begin_from(0, for_ms, std::move(done)); }
+
+// Injects the further faults from index `next` on, and then the drill's own.
+void FaultInjector::begin_from(std::size_t next, std::int64_t for_ms, Done done) {
+  if (has_ended_) return done({});
+  if (next < further_faults_.size()) {
+    const FurtherFault& further = further_faults_[next];
+    return lab_->send_command("fault " + further.fault + " " + further.region,
+                              [this, next, for_ms, done = std::move(done)](const Result<void>& injected) {
+                                injected ? begin_from(next + 1, for_ms, done) : done(injected);
+                              });
+  }
   if (drain_lease_) return drain_lease_->begin(for_ms, std::move(done));
   Fault first = fault_;
   if (fault_ == Fault::kFlap) {
@@ -26,7 +39,9 @@ void FaultInjector::begin(std::int64_t for_ms, Done done) {
     restart_.arm(for_ms / 2);
   }
   is_cut_ = true;
-  lab_->send_command("fault " + std::string(name_of(first)) + " " + region_, std::move(done));
+  lab_->send_command(
+      "fault " + (dimensions_.empty() ? std::string(name_of(first)) : dimensions_) + " " + region_,
+      std::move(done));
 }
 
 void FaultInjector::restart_name_servers() {
@@ -46,6 +61,9 @@ void FaultInjector::toggle_network_partition() {
 void FaultInjector::end(Done done) {
   flap_.cancel();
   restart_.cancel();
+  has_ended_ = true;
+  for (const FurtherFault& further : further_faults_)
+    lab_->send_command("heal " + further.region, [](const Result<void>&) {});
   if (drain_lease_) return drain_lease_->end(std::move(done));
   if (std::exchange(is_cut_, false)) return lab_->send_command("heal " + region_, std::move(done));
   done({});

@@ -7,6 +7,7 @@
 #include "control-plane/drill/analysis/record.h"
 #include "control-plane/drill/environment/drain_lease.h"
 #include "control-plane/drill/environment/lab_connection.h"
+#include "control-plane/drill/plan.h"
 
 namespace meridian::drill {
 
@@ -28,7 +29,7 @@ class FaultInjector {
     std::function<void(const std::string& text)> on_step;
   };
   // A drain uses only `fleet`; all other faults use only `lab`.
-  FaultInjector(EventLoop& loop, Fault fault, std::string region, LabConnection* lab,
+  FaultInjector(EventLoop& loop, Fault fault, const DrillOptions& plan, LabConnection* lab,
                 ControlPlaneClient* fleet, Handlers handlers);
 
   // Injects the fault for a planned duration of `for_ms`. The caller must still call end().
@@ -40,13 +41,17 @@ class FaultInjector {
  private:
   void toggle_network_partition();
   void restart_name_servers();
+  void begin_from(std::size_t next, std::int64_t for_ms, Done done);
 
   const Fault fault_;
   const std::string region_;
+  const std::string dimensions_;
+  const std::vector<FurtherFault> further_faults_;
   LabConnection* const lab_;
   const Handlers handlers_;
   std::optional<DrainLease> drain_lease_;
   bool is_cut_ = false;
+  bool has_ended_ = false;
   Timer flap_, restart_;
 };
 

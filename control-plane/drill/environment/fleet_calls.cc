@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 
 #include "lib/wire/percent.h"
 
@@ -65,6 +66,15 @@ Result<wire::RegionHealthVerdict> fetch_region_health_verdict(const ApiRequestFn
   // "unknown" means that no observer probes the region.
   if (json_field_text(&*answer, "state") == "unknown") return wire::RegionHealthVerdict();
   return wire::parse_verdict(*answer);
+}
+
+Result<std::vector<std::string>> fetch_problem_kinds(const ApiRequestFn& call_api) {
+  const Result<wire::Json> answer = call_api("GET", "/v1/problems", "");
+  if (!answer) return Failure(answer.error());
+  std::set<std::string> kinds;
+  for (const wire::Json& problem : json_array_items(&*answer, "problems"))
+    kinds.insert(json_field_text(&problem, "kind"));
+  return std::vector(kinds.begin(), kinds.end());
 }
 
 Result<std::vector<wire::Json>> fetch_edges(const ApiRequestFn& call_api) {

@@ -29,6 +29,9 @@ std::span<const wire::Json> json_array_items(const wire::Json* json, std::string
 [[nodiscard]] Result<wire::RegionHealthVerdict> fetch_region_health_verdict(const ApiRequestFn& call_api,
                                                                             const std::string& region);
 
+// Fetches the kinds of the fleet's open problems, sorted and without repetitions.
+[[nodiscard]] Result<std::vector<std::string>> fetch_problem_kinds(const ApiRequestFn& call_api);
+
 // Fetches all edges of the fleet, with their latest reports.
 [[nodiscard]] Result<std::vector<wire::Json>> fetch_edges(const ApiRequestFn& call_api);
 

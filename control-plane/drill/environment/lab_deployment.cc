@@ -8,6 +8,7 @@
 #include "control-plane/drill/environment/fleet_calls.h"
 #include "control-plane/steering/fleet/fleet_snapshot.h"
 #include "control-plane/steering/next_map.h"
+#include "control-plane/steering/sites_without_region.h"
 #include "control-plane/steering/traffic_assignment.h"
 #include "lib/base/bounded_file.h"
 
@@ -57,6 +58,9 @@ void add_steering_plan(const config::FleetConfig& fleet, const config::SiteConfi
       setup.has_capacities = setup.has_capacities || now.regions[i].capacity > 0;
       region.load = loads[i];
       region.excess = excess_without(i, map, now);
+      planning::SteeringSnapshot without = now;
+      without.regions[i].health = wire::RegionHealthState::kDead;
+      region.exclusive_sites = find_sites_without_region(without);
     }
   }
 }
@@ -86,6 +90,8 @@ LabDeployment::Region region_setup(const wire::Json& world, const wire::Json& js
       return json_field_text(&each, "region") == region.name;
     });
   };
+  if (const wire::Json* const has = json.find("ipv4")) region.has_ipv4 = has->as_bool();
+  if (const wire::Json* const has = json.find("ipv6")) region.has_ipv6 = has->as_bool();
   region.has_control = runs_here("control");
   region.has_name_server = runs_here("name_servers");
   const std::span<const wire::Json> edges = json_array_items(&json, "edges");
@@ -124,6 +130,10 @@ const LabDeployment::Region* LabDeployment::find_region(std::string_view name) c
   return found == regions.end() ? nullptr : &*found;
 }
 
+std::string LabDeployment::Region::describe_exclusive_sites() const {
+  return "Without " + name + ", " + planning::describe_sites_without_region(exclusive_sites) + ".";
+}
+
 double LabDeployment::total_load() const {
   double sum = 0;
   for (const Region& region : regions) sum += region.load;
@@ -149,6 +159,7 @@ LabDeployment make_lab_deployment(const wire::Json& world, const config::FleetCo
     setup.notes.push_back("Lab: " + note.text() + ".");
   const std::span<const wire::Json> sites = json_array_items(&world, "sites");
   if (!sites.empty()) setup.site = json_field_text(&sites.front(), "site");
+  if (json_field_text(&world, "scheme") == "https") setup.client_port = 443;
   if (fleet != nullptr) add_settings(*fleet, setup);
   return setup;
 }
@@ -178,6 +189,9 @@ std::int64_t max_failover_time_ms(const LabDeployment& setup, Fault fault, std::
   // Time to move all clients off a degraded region. DNS steering moves only kMaxPartsPerStep percent of them
   // per TTL.
   const std::int64_t steps_ms = setup.ttl_ms * (planning::SteeringMap::kParts / planning::kMaxPartsPerStep);
+  // Whatever a network fault is, clients must be served within this time and one TTL.
+  constexpr std::int64_t kAnyFaultMs = 30'000;
+  if (is_partial_network_fault(fault)) return std::max(limit_ms, kAnyFaultMs + setup.ttl_ms);
   switch (fault) {
     case Fault::kBrownout:
       return limit_ms + steps_ms;

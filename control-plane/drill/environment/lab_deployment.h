@@ -26,6 +26,10 @@ struct LabDeployment {
     // regions would exceed their capacity if this region failed. Both are in requests/s.
     double load = 0;
     double excess = 0;
+    bool has_ipv4 = true, has_ipv6 = true;          // the families of its addresses in DNS
+    std::vector<std::string> exclusive_sites = {};  // sites that would have no region without this one
+
+    std::string describe_exclusive_sites() const;
   };
   struct Origin {
     std::string region;
@@ -39,6 +43,7 @@ struct LabDeployment {
   std::string site;
   std::string shield;  // name of the shield region; "" if there is none
   std::size_t sites = 1;
+  std::uint16_t client_port = 80;
   std::int64_t ttl_ms = 30'000;
   // The longest time from the start of a network partition to the health verdict about it; see
   // docs/concepts/health.md.

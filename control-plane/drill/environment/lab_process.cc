@@ -26,8 +26,9 @@ std::string lab_program() {
   return std::filesystem::exists(beside, error) ? beside.string() : "meridian-lab";
 }
 
-std::vector<std::string> lab_command(const LabOptions& options, const std::string& folder) {
-  std::vector<std::string> words = {lab_program(), "--state", folder};
+}  // namespace
+
+std::vector<std::string> append_lab_arguments(std::vector<std::string> words, const LabOptions& options) {
   const auto add = [&](const char* option, const std::string& value) {
     if (!value.empty()) words.insert(words.end(), {option, value});
   };
@@ -39,8 +40,6 @@ std::vector<std::string> lab_command(const LabOptions& options, const std::strin
   if (options.is_https) words.emplace_back("--https");
   return words;
 }
-
-}  // namespace
 
 Result<void> check_geo_files(const LabOptions& options) {
   for (const std::string& file : options.geo_files) {
@@ -66,8 +65,8 @@ Result<std::unique_ptr<LabProcess>> LabProcess::start(const LabOptions& options)
   lab->output_ = output[0];
   {
     const OwnedDescriptor its_output(output[1]);
-    const Result<pid_t> pid =
-        spawn_process(lab_command(options, folder), its_input.get(), its_output.get(), lab->errors_.fd());
+    const Result<pid_t> pid = spawn_process(append_lab_arguments({lab_program(), "--state", folder}, options),
+                                            its_input.get(), its_output.get(), lab->errors_.fd());
     if (!pid) return no_lab(pid.error().context);
     lab->pid_ = *pid;
   }

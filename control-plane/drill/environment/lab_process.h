@@ -11,6 +11,9 @@
 
 namespace meridian::drill {
 
+// Appends the options that describe a lab, which meridian-lab and `meridian drill` share.
+std::vector<std::string> append_lab_arguments(std::vector<std::string> words, const LabOptions& options);
+
 // Validates the GeoIP files up front; otherwise the lab would wait minutes for a name server that cannot load
 // them.
 [[nodiscard]] Result<void> check_geo_files(const LabOptions& options);

@@ -48,7 +48,7 @@ void add_answers(const DrillTopology& world, const DrillAnalyzer& analyzer,
   const RequestSample* last_with = nullptr;
   for (std::size_t client = 0; client < record.clients.size(); ++client) {
     if (record.clients[client].kind != ClientKind::kNewConnection ||
-        !analyzer.was_served_by_faulty_region(client))
+        !analyzer.did_region_serve_before_fault(client, static_cast<std::uint16_t>(record.region)))
       continue;
     for (const RequestSample& sample : analyzer.client_samples(client)) {
       if (sample.sent_to == kNoRegion || record.drill_phase_for_sample(sample) != DrillPhase::kDuring)

@@ -74,6 +74,9 @@ struct DrillReportData {
   std::optional<DrillDiagnosis> diagnosis;
 
   std::string region() const { return topology->regions[record->region].name; }
+  std::string faulty_regions() const {
+    return record->further_regions.empty() ? region() : "the faulty regions";
+  }
   bool exceeds_budget() const;
 };
 

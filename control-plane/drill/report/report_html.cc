@@ -29,7 +29,7 @@ std::vector<html::KeyFigureTile> key_figure_tiles(const DrillReportData& report)
   if (report.affected > 0) {
     tiles.push_back(
         {format_count(all.moved - all.moved_without_need) + " of " + format_count(report.affected),
-         "clients of " + report.region() + " moved"});
+         "clients of " + report.faulty_regions() + " moved"});
   }
   tiles.push_back({format_count(all.moved_without_need), "other clients moved needlessly",
                    look(all.moved_without_need > 0)});

@@ -91,6 +91,7 @@ std::string to_json(const DrillReportData& report) {
   JsonWriter to(text);
   to.begin_object().key("format").number(1).key("region").string(report.region());
   to.key("kind").string(name_of(record.fault)).key("began_ms").integer(report.began_ms);
+  write_fault_details(record.dimensions, record.further_faults, to);
   to.key("resolution_us").integer(record.interval_us).key("end_us").integer(record.end_us);
   if (record.fault_us != INT64_MAX) to.key("fault_us").integer(record.fault_us);
   if (record.heal_us != INT64_MAX) to.key("heal_us").integer(record.heal_us);

@@ -43,7 +43,7 @@ std::string describe_region_changes(const DrillReportData& report) {
   std::string text;
   if (report.affected > 0) {
     text = (needed == 0 ? "None" : format_count(needed)) + " of " +
-           format_count_with_noun(report.affected, "client") + " of " + report.region() +
+           format_count_with_noun(report.affected, "client") + " of " + report.faulty_regions() +
            " moved to another region. ";
   }
   if (without_need == 0) return text + (text.empty() ? "No client moved." : "No other client moved.");
@@ -80,8 +80,8 @@ std::vector<std::string> summary_sentences(const DrillReportData& report) {
   const DrillMeasurements& record = *report.record;
   if (record.fault_us == INT64_MAX) return {"The drill was stopped before the fault began."};
   const std::int64_t until_us = std::min(record.heal_us, record.end_us);
-  std::vector<std::string> sentences = {report.region() + " " + std::string(describe(record.fault)) +
-                                        " for " + format_duration_us(until_us - record.fault_us) + "."};
+  std::vector<std::string> sentences = {report.region() + " " + record.describe_faults() + " for " +
+                                        format_duration_us(until_us - record.fault_us) + "."};
   const ClientImpactStats& all = report.all;
   if (all.failed_requests() == 0) {
     sentences.push_back("None of " + format_count_with_noun(all.failure_rate_denominator(), "request") +
@@ -95,6 +95,12 @@ std::vector<std::string> summary_sentences(const DrillReportData& report) {
   if (std::string reaction = describe_failover_timing(report); !reaction.empty())
     sentences.push_back(std::move(reaction));
   sentences.push_back(describe_region_changes(report));
+  if (report.diagnosis && !report.diagnosis->evidence.problems.empty()) {
+    std::string kinds;
+    for (const std::string& kind : report.diagnosis->evidence.problems)
+      kinds.append(kinds.empty() ? "" : ", ").append(kind);
+    sentences.push_back("The fleet reported these problems: " + kinds + ".");
+  }
   return sentences;
 }
 

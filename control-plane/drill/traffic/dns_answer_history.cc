@@ -15,6 +15,13 @@ void DnsAnswerHistory::record_answer(std::int64_t at_us, Addresses addresses, st
   }
 }
 
+int DnsAnswerHistory::family() const {
+  for (const Entry& entry : entries_) {
+    if (!entry.addresses.empty()) return entry.addresses.front().family();
+  }
+  return AF_UNSPEC;
+}
+
 bool DnsAnswerHistory::has_cached_answer_expired(std::size_t entry, const SimulatedClient& client,
                                                  std::int64_t now_us) const {
   if (entry + 1 == entries_.size()) return false;

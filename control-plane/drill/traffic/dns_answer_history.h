@@ -27,6 +27,8 @@ class DnsAnswerHistory {
   // not cache.
   void record_answer(std::int64_t at_us, Addresses addresses, std::int64_t ttl_ms);
   bool empty() const { return entries_.empty(); }
+  // Returns the address family of the first answer with addresses, or AF_UNSPEC.
+  int family() const;
 
   // Returns the addresses in the client's simulated DNS cache at `now_us`. The reference is valid until the
   // next record_answer(). `cursor` is the client's read position in this history, and starts at 0. The

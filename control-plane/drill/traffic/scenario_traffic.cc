@@ -32,6 +32,17 @@ void apply_replay(TrafficReplay replay, ScenarioTraffic& to) {
   to.notes = std::move(replay.notes);
 }
 
+void add_pinned_addresses(const LabDeployment& setup, TrafficSettings& to) {
+  for (std::size_t i = 0; i < setup.regions.size(); ++i) {
+    if (!setup.regions[i].may_serve) continue;
+    for (const DrillEdge& edge : to.topology->regions[i].edges) {
+      if (setup.regions[i].has_ipv4) to.pinned_addresses.push_back(edge.address);
+      if (setup.regions[i].has_ipv6 && edge.address_v6.is_valid())
+        to.pinned_addresses.push_back(edge.address_v6);
+    }
+  }
+}
+
 }  // namespace
 
 Result<ScenarioTraffic> make_scenario_traffic(const DrillScenario& scenario, const DrillOptions& plan) {
@@ -63,6 +74,13 @@ Result<ScenarioTraffic> make_scenario_traffic(const DrillScenario& scenario, con
   load.warm_us = plan.schedule().before_ms * 1000 / 3;
   load.interval_us = kSecondUs / static_cast<std::int64_t>(plan.schedule().rate);
   load.timeout_ms = plan.timeout_ms;
+  if (scenario.setup) {
+    add_pinned_addresses(*scenario.setup, load);
+    load.pinned_from_us =
+        (plan.schedule().before_ms + max_failover_time_ms(*scenario.setup, scenario.fault, plan.timeout_ms)) *
+        1000;
+    load.pinned_until_us = (plan.schedule().before_ms + plan.schedule().for_ms - plan.timeout_ms) * 1000;
+  }
   return result;
 }
 

@@ -49,6 +49,10 @@ class SimulatedClientGroup::Connection final : private Resolver {
         client_(caller.loop_, *this, caller.load_.servers[site]) {}
 
   void call(const RequestTarget& target, std::int64_t planned_us) {
+    // During the warm-up the fleet may still be starting, so even a kept connection follows DNS. Each
+    // connection is used once a second.
+    if (planned_us < caller_.load_.warm_us + kSecondUs && answer_of(members_.front(), planned_us) != answer_)
+      client_.discard_pooled_connections();
     waiting_.push_back({&target, planned_us});
     if (running_ == nullptr) begin_next();
   }
@@ -69,19 +73,22 @@ class SimulatedClientGroup::Connection final : private Resolver {
     std::int64_t planned_us;
   };
 
+  const DnsAnswerHistory::Addresses& answer_of(std::size_t index, std::int64_t now_us) {
+    Member& member = caller_.members_[index];
+    return caller_.histories_[site_]->cached_addresses(member.client, now_us, member.cursors[site_]);
+  }
+
   // Resolves the host from the recorded DNS answers, without a real query. The simulated clients that share
   // this connection may have different answers cached. Clients whose answer differs from the first client's
   // are moved to a new Connection.
   std::unique_ptr<AsyncOperation> resolve(const std::string& host, std::uint16_t port,
                                           Resolver::Done done) override {
     const std::int64_t now_us = caller_.now_us();
-    const auto answer_of = [&](std::size_t index) -> const DnsAnswerHistory::Addresses& {
-      Member& member = caller_.members_[index];
-      return caller_.histories_[site_]->cached_addresses(member.client, now_us, member.cursors[site_]);
-    };
-    const DnsAnswerHistory::Addresses& answer = answer_of(members_.front());
-    const auto others = std::stable_partition(members_.begin(), members_.end(),
-                                              [&](std::size_t index) { return answer_of(index) == answer; });
+
+    answer_ = answer_of(members_.front(), now_us);
+    const auto others = std::stable_partition(members_.begin(), members_.end(), [&](std::size_t index) {
+      return answer_of(index, now_us) == answer_;
+    });
     if (others != members_.end()) {
       Connection& split = siblings_.emplace_back(caller_, siblings_, site_,
                                                  std::vector<std::size_t>(others, members_.end()), turn_);
@@ -89,7 +96,7 @@ class SimulatedClientGroup::Connection final : private Resolver {
       split.waiting_ = waiting_;
       split.begin_next();
     }
-    route_ = select_connect_targets(answer, turn_++, *caller_.load_.topology, caller_.load_.region, port);
+    route_ = select_connect_targets(answer_, turn_++, *caller_.load_.topology, caller_.load_.region, port);
     if (route_.addresses.empty()) {
       done(fail(ErrorCode::kUnresolved, ErrorSource::kOperator, host + " has no address"));
     } else {
@@ -172,7 +179,8 @@ class SimulatedClientGroup::Connection final : private Resolver {
   const std::size_t site_;
   std::vector<std::size_t> members_;
   std::uint64_t turn_;
-  ConnectionAddressList route_;  // addresses of the latest connection attempt
+  DnsAnswerHistory::Addresses answer_;  // result of the latest lookup
+  ConnectionAddressList route_;         // addresses of the latest connection attempt
   http::HttpClient client_;
   std::unique_ptr<AsyncOperation> running_;
   std::deque<Waiting> waiting_;  // queued requests; the first is in flight

@@ -26,6 +26,10 @@ struct TrafficSettings {
   std::vector<std::vector<RequestTarget>> targets;
   // Anycast addresses, which clients use in addition to the addresses in DNS answers.
   std::vector<SocketAddress> anycast;
+  // A place whose requests fail within this period also sends them to each of these edges, to find out
+  // whether another region could serve it.
+  std::vector<SocketAddress> pinned_addresses;
+  std::int64_t pinned_from_us = 0, pinned_until_us = 0;
   std::int64_t began_ns = 0;     // start of the drill, on the monotonic clock
   std::int64_t warm_us = 0;      // end of the warm-up, relative to the start of the drill
   std::int64_t interval_us = 0;  // time between two requests of one client

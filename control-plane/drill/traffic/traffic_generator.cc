@@ -29,7 +29,9 @@ std::vector<SocketAddress> resolver_addresses(const ClientDnsResolver& resolver)
 TrafficGenerator::TrafficGenerator(EventLoop& loop, const TrafficSettings& load,
                                    const std::vector<SimulatedClient>& clients, std::size_t place,
                                    Handlers handlers)
-    : load_(load),
+    : loop_(loop),
+      clients_(clients),
+      load_(load),
       handlers_(std::move(handlers)),
       flush_timer_(loop, [this] { flush_samples(); }),
       timer_fd_(::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)),
@@ -49,9 +51,10 @@ TrafficGenerator::TrafficGenerator(EventLoop& loop, const TrafficSettings& load,
       std::vector<const DnsAnswerHistory*> histories(load.servers.size());
       for (std::size_t site = 0; site < histories.size(); ++site)
         histories[site] = &dns_history_for(loop, resolver, client.is_ipv6, site);
-      client_groups_.push_back(std::make_unique<SimulatedClientGroup>(
-          loop, load, std::move(histories),
-          [this](const RequestSample& sample) { samples_.push_back(sample); }));
+      const auto record = [this, group = client_groups_.size(), history = histories.front()](
+                              const RequestSample& sample) { record_sample(group, *history, sample); };
+      client_groups_.push_back(
+          std::make_unique<SimulatedClientGroup>(loop, load, std::move(histories), record));
       caller = client_groups_.back().get();
     }
     caller->add_client(static_cast<std::uint32_t>(number), client);
@@ -100,14 +103,48 @@ void TrafficGenerator::on_fd_ready(bool, bool) {
   for (; due > 0; --due) {
     const auto call = static_cast<std::int64_t>(calls_++);
     const std::int64_t planned_us = first_us_ + call * (load_.interval_us / callers);
-    client_groups_[static_cast<std::size_t>(call % callers)]->send_request(
-        static_cast<std::uint64_t>(call / callers), planned_us);
+    const auto group = static_cast<std::size_t>(call % callers);
+    const auto number = static_cast<std::uint64_t>(call / callers);
+    client_groups_[group]->send_request(number, planned_us);
+    if (const auto pinned = pinned_.find(group);
+        pinned != pinned_.end() && planned_us < load_.pinned_until_us)
+      pinned->second.send_request(number, planned_us);
   }
 }
 
 void TrafficGenerator::stop_sending() { is_ending_ = true; }
 
+void TrafficGenerator::record_sample(std::size_t group, const DnsAnswerHistory& history,
+                                     const RequestSample& sample) {
+  samples_.push_back(sample);
+  const SimulatedClient& client = clients_[sample.client];
+  if (sample.succeeded() || sample.ended_us() < load_.pinned_from_us ||
+      client.kind != ClientKind::kNewConnection || !client.honours_ttl())
+    return;
+  pinned_.try_emplace(group, loop_, load_, sample.client, client, history.family(),
+                      [this](const RequestSample& pinned) { samples_.push_back(pinned); });
+}
+
+// Marks the failed requests that lost a third of their timeout to pauses of this machine. A late flush timer
+// reveals a pause.
+void TrafficGenerator::mark_stalled_samples() {
+  const std::int64_t now_us = (loop_.clock().mono_ns() - load_.began_ns) / 1000;
+  const std::int64_t due_us = std::exchange(flushed_us_, now_us) + kFlushIntervalMs * 1000;
+  const std::int64_t timeout_us = load_.timeout_ms * 1000;
+  if (now_us > due_us) stalls_.emplace_back(due_us, now_us);
+  for (RequestSample& sample : samples_) {
+    if (sample.succeeded()) continue;
+    std::int64_t stalled_us = 0;
+    for (const auto& [from_us, to_us] : stalls_)
+      stalled_us += std::max<std::int64_t>(
+          std::min(to_us, sample.ended_us()) - std::max(from_us, sample.planned_us), 0);
+    sample.is_stalled = 3 * stalled_us > timeout_us;
+  }
+  std::erase_if(stalls_, [&](const auto& stall) { return stall.second < now_us - 2 * timeout_us; });
+}
+
 void TrafficGenerator::flush_samples() {
+  mark_stalled_samples();
   const bool is_finished = is_ending_ && std::all_of(client_groups_.begin(), client_groups_.end(),
                                                      [](const auto& caller) { return caller->is_idle(); });
   if (!samples_.empty()) handlers_.on_samples(std::exchange(samples_, {}));

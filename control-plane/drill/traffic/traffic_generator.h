@@ -11,6 +11,7 @@
 #include "control-plane/drill/environment/owned_descriptor.h"
 #include "control-plane/drill/traffic/dns_answer_poller.h"
 #include "control-plane/drill/traffic/netns_thread.h"
+#include "control-plane/drill/traffic/pinned_clients.h"
 #include "control-plane/drill/traffic/simulated_client_group.h"
 
 namespace meridian::drill {
@@ -38,9 +39,13 @@ class TrafficGenerator final : public NetnsThread::HostedObject, private FdHandl
 
   void on_fd_ready(bool readable, bool writable) override;
   void flush_samples();
+  void record_sample(std::size_t group, const DnsAnswerHistory& history, const RequestSample& sample);
+  void mark_stalled_samples();
   const DnsAnswerHistory& dns_history_for(EventLoop& loop, const ClientDnsResolver* resolver, bool is_ipv6,
                                           std::size_t site);
 
+  EventLoop& loop_;
+  const std::vector<SimulatedClient>& clients_;
   const TrafficSettings& load_;
   const Handlers handlers_;
   // DNS channels for each resolver. The nullptr key holds the channels that bypass resolvers and query the
@@ -49,7 +54,11 @@ class TrafficGenerator final : public NetnsThread::HostedObject, private FdHandl
   std::map<std::tuple<const ClientDnsResolver*, bool, std::string>, DnsAnswerPoller>
       pollers_;  // DNS pollers, keyed by resolver, IPv6 flag and host name
   std::vector<std::unique_ptr<SimulatedClientGroup>> client_groups_;
+  std::map<std::size_t, PinnedClients> pinned_;  // keyed by the index of the group whose requests they repeat
   std::vector<RequestSample> samples_;
+  std::int64_t flushed_us_ = 0;
+  std::vector<std::pair<std::int64_t, std::int64_t>>
+      stalls_;  // recent periods in which this thread did not run
   Timer flush_timer_;
   std::int64_t first_us_ = 0;  // scheduled time of the first request
   std::uint64_t calls_ = 0;

@@ -61,13 +61,15 @@ SteeringSnapshot make_steering_snapshot(const config::FleetConfig& fleet) {
   for (const config::FleetRegionConfig& region : fleet.regions)
     snapshot.regions.push_back(make_steering_region(region));
   if (fleet.steering) snapshot.ttl_ms = std::int64_t{fleet.steering->ttl_s} * 1000;
-  std::map<RegionConstraint, double> sites;
-  for (const config::SiteConfig& site : fleet.sites) sites[site_region_constraint(site)] += 1;
+  std::map<RegionConstraint, std::vector<std::string>> sites;
+  for (const config::SiteConfig& site : fleet.sites) sites[site_region_constraint(site)].push_back(site.name);
   double people = 0;
   for (const geo::GeoArea& area : geo::all_areas()) people += area.users_thousands;
-  for (const auto& [constraint, count] : sites) {
+  for (auto& [constraint, names] : sites) {
+    const auto count = static_cast<double>(names.size());
     SiteClass& each = snapshot.classes.emplace_back();
     each.region_constraint = constraint;
+    each.sites = std::make_shared<const std::vector<std::string>>(std::move(names));
     const double share = total_client_load(fleet) * count / static_cast<double>(fleet.sites.size());
     for (const geo::GeoArea& area : geo::all_areas())
       each.demand.push_back(share * area.users_thousands / people);

@@ -190,6 +190,15 @@ TEST_F(ZoneKeeperTest, GoesByTheLeadersMap) {
   EXPECT_TRUE(comes_to(1));
 }
 
+TEST_F(ZoneKeeperTest, FirstZoneWaitsUntilItsPlacesAreIndexed) {
+  keeper_.set_input_and_rebuild(places("DE"));
+  keeper_.build_first_zone();
+  keeper_.set_input_and_rebuild(places("US"));
+  keeper_.set_input_and_rebuild(fleet());
+  ASSERT_TRUE(gets_zone());
+  EXPECT_EQ(addresses_of("shop"), std::vector{2});
+}
+
 TEST_F(ZoneKeeperTest, TheNextRegionComesSecond) {
   std::string text(kFleet);
   text.replace(text.find("hosts: [shop.test]"), 18, "hosts: [shop.test], serve_from: { next: true }");

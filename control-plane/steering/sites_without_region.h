@@ -1,0 +1,21 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "control-plane/steering/snapshot.h"
+
+namespace meridian::control::steering {
+
+// Returns true if a region that may serve these sites is neither dead nor draining. A region with the weight
+// 0 counts only as the standby of one with a weight.
+bool has_serving_region(const SiteClass& sites, const std::vector<Region>& regions);
+
+// Returns the sorted names of the sites that have no serving region. The steering map does not show them,
+// because it keeps their clients where they are.
+std::vector<std::string> find_sites_without_region(const SteeringSnapshot& now);
+
+// Returns a phrase such as "2 sites would have no region: bank, shop". A long list is abbreviated.
+std::string describe_sites_without_region(const std::vector<std::string>& sites);
+
+}  // namespace meridian::control::steering

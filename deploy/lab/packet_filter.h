@@ -1,0 +1,37 @@
+#pragma once
+
+#include <cstddef>
+#include <set>
+#include <utility>
+
+#include "config/schema/network_fault.h"
+#include "deploy/lab/layout.h"
+#include "deploy/lab/packet.h"
+
+namespace meridian::lab {
+
+// Selects the packets that a network fault of one region affects. Immutable.
+class PacketFilter {
+ public:
+  // Fails if the fault names a network or a server that the lab lacks.
+  [[nodiscard]] static Result<PacketFilter> create(const LabLayout& layout, std::size_t region,
+                                                   config::NetworkFault fault);
+
+  // A packet within the region matches only if `towards` names the role of its server.
+  bool matches(const PacketHeader& packet) const;
+  const config::NetworkFault& fault() const { return fault_; }
+
+ private:
+  using Hosts = std::set<std::pair<std::size_t, unsigned>>;  // network index and host number
+
+  PacketFilter(std::size_t region, config::NetworkFault fault) : region_(region), fault_(std::move(fault)) {}
+  bool matches_connection(const PacketHeader::Endpoint& client, const PacketHeader::Endpoint& server) const;
+
+  std::size_t region_;
+  config::NetworkFault fault_;
+  Hosts own_servers_;  // empty if the fault affects the whole region
+  Hosts peer_servers_;
+  std::set<std::size_t> peer_networks_;
+};
+
+}  // namespace meridian::lab
