@@ -23,12 +23,12 @@ PATIENCE_S = 90
 NAME_SERVER_HOST = 60
 
 
-def wait_until(condition: Callable[[], bool], what: str) -> None:
+def wait_until(condition: Callable[[], bool], what: str, pause_s: float = 0.25) -> None:
     end = time.monotonic() + PATIENCE_S
     while not condition():
         if time.monotonic() > end:
             raise harness.BenchError(f"{what} did not happen within {PATIENCE_S} s")
-        time.sleep(0.02)
+        time.sleep(pause_s)
 
 
 class Fleet:
@@ -154,13 +154,11 @@ class NameServer:
         self.address = self.address_in(fleet, where)
         self.folder = fleet.state.parent / f"observer-{where}"
         (self.folder / "data").mkdir(parents=True)
-        servers = json.dumps([node["url"] for node in fleet.map["control"]])
         neighbours = json.dumps([f"{self.address_in(fleet, each)}:7401" for each in everywhere])
         (self.folder / "dns.yaml").write_text(f"""listen: [ {{ address: "{self.address}:53" }} ]
 cookie_secret: {secret}
 rate_limit: 0
 geo: {{ databases: {json.dumps([str(each) for each in fleet.databases])} }}
-control: {{ servers: {servers}, token: {fleet.state}/viewer.token, ca: {fleet.state}/control-1/ca.pem, data: {self.folder}/data }}
 observe: {{ region: {where}, name: observer-{where}, listen: "{self.address}:7401", neighbours: {neighbours}, allow_origins: [198.18.0.0/15, "2001:db8::/32"] }}
 """, encoding="utf-8")
         self.process: subprocess.Popen | None = None
@@ -178,7 +176,8 @@ observe: {{ region: {where}, name: observer-{where}, listen: "{self.address}:740
         self.socket.settimeout(0.2)
         with open(self.folder / "log", "ab") as log:
             self.process = subprocess.Popen(["nsenter", f"--net={self.fleet.networks[self.where]}", self.fleet.programs / "meridian-dns",
-                                             "--config", self.folder / "dns.yaml"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                                             "--config", self.folder / "dns.yaml", "--join-file", self.fleet.state / "control-1" / "dns-join.token",
+                                             "--name", self.folder.name, "--data", self.folder / "data"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def kill(self) -> None:
         if self.process is not None:

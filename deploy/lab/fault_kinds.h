@@ -9,6 +9,8 @@
 #include "deploy/lab/layout.h"
 #include "deploy/lab/packet_filter.h"
 
+namespace meridian::lab {
+
 // The mechanisms by which the lab injects faults.
 enum class FaultKind : std::uint8_t {
   kNetwork,

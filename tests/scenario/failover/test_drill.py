@@ -5,9 +5,10 @@ import os
 import re
 import signal
 import subprocess
+import time
 
 import pytest
-from conftest import PATIENCE_S, SOAK, binary
+from conftest import PATIENCE_S, SOAK, binary, in_time, until
 from mmdb_files import geoip2, mmdb
 from small_lab import HOST, SmallLab
 from test_meridian_cli import meridian  # noqa: F401  (fixture)
@@ -95,6 +96,20 @@ def test_an_access_log_sets_paths_and_shares(meridian, small_lab, tmp_path):  # 
     assert done.returncode == 1 and f"{log}:1: not a JSON object" in done.stderr and "format: json" in done.stderr
 
 
+def test_a_pause_of_the_machine_hurts_no_user(small_lab):
+    """This lab ignores network faults."""
+    with subprocess.Popen([binary("meridian"), "--output", "json", "drill", "region", "eu", "--network", "port=7", "--with", "delay=1s:ap", "--lab",
+                           small_lab.folder, *QUICK, "--timeout", "1s"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as drill:
+        until(lambda: len(small_lab.commands) == 2)
+        drill.send_signal(signal.SIGSTOP)
+        time.sleep(2)
+        drill.send_signal(signal.SIGCONT)
+        report = json.loads(drill.communicate(timeout=PATIENCE_S)[0])
+    assert small_lab.commands == ["fault delay=1s ap", "fault port=7 eu", "heal ap", "heal eu"]
+    assert report["hurt"]["users_share"] < 0.1
+    in_time(any("paused the drill" in note for note in report["notes"]), report["notes"])
+
+
 def test_ctrl_c_ends_the_fault_and_still_reports(small_lab):
     drill = subprocess.Popen([binary("meridian"), "drill", "region", "eu", "--kind", "kill", "--lab", small_lab.folder, "--before", "2500ms", "--for", "1h",
                               "--path", "/"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
@@ -162,6 +177,10 @@ def test_what_is_wrong_is_named(meridian, small_lab, tmp_path):  # noqa: F811
     assert "no lab answers at " in refused("eu", "--kind", "kill", "--lab", tmp_path / "ended")
     assert "cannot write " in refused("eu", "--kind", "kill", "--lab", small_lab.folder, *QUICK, "--html", tmp_path / "none" / "report.html")
     assert small_lab.commands == []
+    assert "--kind or --network is required" in refused("eu", "--lab", small_lab.folder)
+    assert "'loss=30': expected a share" in refused("eu", "--network", "port=443,loss=30", "--lab", small_lab.folder)
+    assert "--with: the lab has no region 'us'" in refused("eu", "--kind", "kill", "--with", "kill:us", "--lab", small_lab.folder)
+    assert "are for labs" in refused("eu", "--network", "port=443")
     assert "fry" in refused("eu", "--kind", "fry", "--lab", small_lab.folder)
     assert "at most 5000000" in refused("eu", "--kind", "kill", "--lab", small_lab.folder, "--for", "10d")
     assert "no control plane" in refused("eu", "--kind", "drain", "--lab", small_lab.folder)

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -66,6 +67,19 @@ def test_ctrl_c_gives_a_partial_report_that_is_no_pass(tmp_path):
     assert failures_in(tmp_path)["kill:us"]["result"] == "not run"
 
 
+@needs_lab
+def test_a_drawn_failure_is_replayed_by_its_command(tmp_path):
+    (tmp_path / "my fleet.yaml").write_text(FLAWED)
+    listed = subprocess.run([binary("meridian"), "drill", "random", "--fleet", tmp_path / "my fleet.yaml", "--seed", "1", "--count", "3", "--before", "3s",
+                             "--list"], capture_output=True, text=True, timeout=3 * PATIENCE_S)
+    assert len(listed.stdout.splitlines()) == 3, listed.stderr
+    words = shlex.split(listed.stdout.splitlines()[0])
+    words[words.index("--for") + 1] = "1s"
+    done = subprocess.run([binary(words[0]), *words[1:]], capture_output=True, text=True, timeout=3 * PATIENCE_S)
+    in_time("not ready for a drill" not in done.stderr, done.stderr)
+    assert done.stdout.startswith(f"{words[3]} had a network fault ({words[5]}"), done.stderr
+
+
 def test_lab_that_does_not_start_is_an_error(tmp_path):
     done = drill_all(tmp_path, FLAWED.replace("capacity", "capacty"))
     assert done.returncode == 3 and done.stdout == ""
@@ -81,4 +95,4 @@ def test_fleet_of_the_guide_survives_every_failure(tmp_path):
     fleet = re.search(r"```yaml\n(.*?)```", section("start/drill.md", "Describe a fleet"), re.S)[1]
     done = drill_all(tmp_path, fleet, "--https", "--skip", "flap:eu", patience_s=3600)
     assert done.returncode == 0, done.stdout + done.stderr
-    assert len({each["kind"] for each in failures_in(tmp_path).values()}) == 19
+    assert len({each["kind"] for each in failures_in(tmp_path).values()}) == 23

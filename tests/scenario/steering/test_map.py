@@ -76,6 +76,17 @@ def test_a_region_can_be_imagined_away(meridian, document):  # noqa: F811
     assert misspelt.returncode == 1 and "it has eu-west, us-east, ap-south" in misspelt.stderr
 
 
+def test_every_what_if_names_the_sites_without_a_region(meridian, document):  # noqa: F811
+    one, two = document(), document("two.yaml", bank="IE, US", load=100)
+    for words in (["show", one, "--dead", "eu-west"], ["show", one, "--dead", "eu-west", "--areas"], ["diff", one, "--weights", "eu-west=0"],
+                  ["show", two, "--drain", "us-east", "--dead", "eu-west"]):
+        assert "1 site would have no region: bank." in meridian("map", *words).stdout, words
+        assert json.loads(meridian("--output", "json", "map", *words).stdout)["sites_without_region"] == ["bank"]
+    for words in ([one, "--drain", "eu-west"], [two, "--drain", "us-east", "--drain", "eu-west"]):
+        assert "1 site would have no region: bank" in meridian("map", "show", *words).stderr
+    assert "no region" not in meridian("map", "show", two, "--dead", "eu-west").stdout
+
+
 def test_a_diff_says_who_would_move(meridian, document, places, tmp_path):  # noqa: F811
     assert meridian("map", "diff", document(), document("same.yaml")).stdout == "nobody would move\n"
     people = meridian("map", "diff", document(), "--weights", "us-east=0")

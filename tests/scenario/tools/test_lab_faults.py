@@ -106,11 +106,12 @@ def test_own_fleet_serves_the_app_and_each_fault_has_its_effect(own_fleet):
     assert (lab.map["scheme"], lab.map["port"], lab.map["sites"][0]["host"]) == ("https", 443, "www.example.test")
     assert [(each["region"], each["user"], each["backup"]) for each in lab.map["origins"]] == [("eu", True, False)]
     assert set(lab.map["faults"]["eu"]) ^ set(lab.map["faults"]["us"]) == {"origin-503", "control-kill"}
+    assert "health: {}  # added by the control plane" in (lab.state / "fleet.yaml").read_text()
     assert any("no GeoIP database" in note for note in lab.map["notes"])
     until(lambda: lab.ask("berlin", "plain", "www.example.test") == {EU, "198.18.1.101"})
     assert response(connect(lab, "berlin", (EU, 80)), "/large").endswith(BODY)
     assert lab.say("fault origin-503 us") == ["error: origin-503 is not possible: us has no origin"]
-    for check in (check_origin_faults, check_family_faults, check_certificate_fault, check_edge_faults, check_overlapping_faults):
+    for check in (check_origin_faults, check_family_faults, check_partial_network_faults, check_certificate_fault, check_edge_faults, check_overlapping_faults):
         check(lab)
 
 
@@ -138,6 +139,17 @@ def check_family_faults(lab):
     connect(lab, "berlin", (EU_V6, 443)).close()
     heal(lab, "eu")
     connect(lab, "eu", (US_V6, 443)).close()
+
+
+def check_partial_network_faults(lab):
+    inject(lab, "closed-port eu")
+    assert is_dropped(lab, "berlin", (EU, 443))
+    inject(lab, "lost-egress eu", "mtu-black-hole eu")
+    assert is_dropped(lab, "eu", (US_V6, 80)) and status(lab, "us", ORIGIN) == 200
+    with connect(lab, "us", ORIGIN) as connection, pytest.raises(TimeoutError):
+        connection.settimeout(0.3)
+        response(connection, "/large")
+    heal(lab, "eu")
 
 
 def check_certificate_fault(lab):

@@ -162,6 +162,24 @@ LabDeployment setup_with_load(const std::string& load) {
   return make_lab_deployment(world.value(), &fleet.value());
 }
 
+TEST(DrillSetup, LossOfARegionNamesSitesThatWereNotDrilled) {
+  const auto fleet = config::parse_fleet_config(
+      "regions: [ { name: eu, country: DE }, { name: us, country: US } ]\n"
+      "site_defaults: { origins: [ { url: \"http://192.0.2.9\" } ] }\n"
+      "sites:\n  - { name: shop, hosts: [shop.test] }\n"
+      "  - { name: bank, hosts: [bank.test], serve_from: { countries: [DE] } }\n",
+      "fleet.yaml");
+  ASSERT_TRUE(fleet) << fleet.error().context;
+  const auto world = wire::Json::parse(R"({"regions": [{"name": "eu"}, {"name": "us"}]})");
+  const auto setup = make_lab_deployment(world.value(), &*fleet);
+  FaultEvidence seen;
+  seen.region = "us";
+  EXPECT_TRUE(diagnose_failures(setup, seen).causes.empty());
+  seen.region = "eu";
+  EXPECT_EQ(diagnose_failures(setup, seen).causes.at(0).why,
+            "Without eu, 1 site would have no region: bank.");
+}
+
 TEST(DrillSetup, ComputesExcessLoadFromTheSteeringPlan) {
   EXPECT_FALSE(detect_failover_capacity_gap(setup_with_load("900"), "eu"));
   const auto setup = setup_with_load("1500");
