@@ -15,6 +15,7 @@ COUNTRIES = {"eu": "DE", "us": "US", "ap": "SG", "sa": "BR", "af": "ZA"}
 SIZES = (2, 3, 4, 5, 2, 3, 2, 3, 2, 3)
 FAULTS_PER_LAB = 8
 MISSED_MOVE, HARMFUL_MOVE = "another region could serve", "worse than no failover"
+DOUBTS = {"region-in-doubt", "traffic-vanished"}
 
 
 @dataclasses.dataclass
@@ -26,7 +27,7 @@ class Findings:
     unjudged: list[str] = dataclasses.field(default_factory=list)
     hurting: int = 0
 
-    def add(self, failure: dict) -> None:
+    def add(self, failure: dict, regions: int) -> None:
         if "diagnosis" not in failure:
             self.unjudged.append(f"no result: {failure['replay']}\n  {'; '.join(failure['reasons'])}")
             return
@@ -34,14 +35,17 @@ class Findings:
         self.hurting += diagnosis["hurt_share"] > 0
         broken = {cause["label"]: cause["why"] for cause in diagnosis["causes"] if cause["label"] in (MISSED_MOVE, HARMFUL_MOVE)}
         text = "\n  ".join([failure["replay"], *broken.values(), "Reported: " + (", ".join(diagnosis["problems"]) or "nothing")])
-        if set(broken) == {MISSED_MOVE} and reports_doubt(failure):
+        if set(broken) == {MISSED_MOVE} and is_undecidable(failure, regions):
             self.undecidable.append("undecidable: " + text)
         elif broken:
             self.violations.append("violation: " + text)
 
 
-def reports_doubt(failure: dict) -> bool:
-    return False
+def is_undecidable(failure: dict, regions: int) -> bool:
+    """Returns whether a situation of docs/internals/health-voting.md can apply, and the fleet has reported its doubt."""
+    only_clients_fail = "towards=clients" in failure["network"]
+    may_lack_witness = regions == 2 or "with" in failure
+    return (only_clients_fail or may_lack_witness) and not DOUBTS.isdisjoint(failure["diagnosis"]["problems"])
 
 
 def write_fleet(folder: pathlib.Path, size: int) -> list[str]:
@@ -79,7 +83,7 @@ def search(programs: pathlib.Path, folder: pathlib.Path, seed: int, count: int) 
 
     found = Findings()
     with ThreadPoolExecutor(len(SIZES)) as pool:
-        for failures in pool.map(drill, sorted(set(sizes))):
+        for size, failures in zip(sorted(set(sizes)), pool.map(drill, sorted(set(sizes)))):
             for failure in failures:
-                found.add(failure)
+                found.add(failure, size)
     return found

@@ -24,6 +24,11 @@ std::vector<std::string> find_sites_without_region(const SteeringSnapshot& now) 
   return names;
 }
 
+std::vector<std::string> find_sites_without_region(SteeringSnapshot now, std::string_view lost_region) {
+  for (Region& region : now.regions) region.draining = region.draining || region.name == lost_region;
+  return find_sites_without_region(now);
+}
+
 std::string describe_sites_without_region(const std::vector<std::string>& sites) {
   constexpr std::size_t kMaxNamed = 20;
   std::string text =

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "control-plane/steering/snapshot.h"
@@ -14,6 +15,9 @@ bool has_serving_region(const SiteClass& sites, const std::vector<Region>& regio
 // Returns the sorted names of the sites that have no serving region. The steering map does not show them,
 // because it keeps their clients where they are.
 std::vector<std::string> find_sites_without_region(const SteeringSnapshot& now);
+
+// Returns the same for a fleet that has also lost this region.
+std::vector<std::string> find_sites_without_region(SteeringSnapshot now, std::string_view lost_region);
 
 // Returns a phrase such as "2 sites would have no region: bank, shop". A long list is abbreviated.
 std::string describe_sites_without_region(const std::vector<std::string>& sites);

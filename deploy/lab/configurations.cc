@@ -79,12 +79,13 @@ std::string edge_config_yaml(const LabLayout& layout, const LabService& service,
                       yaml_text(folders.site_certificate_file(layout.network_names[service.network_index])) +
                       ", key: " + yaml_text(folders.site_key_file()) + " }");
   }
-  // `meridian bird` reads this file too, so it must be complete without the join token.
+  // `meridian bird` reads this file too, so it must be complete without the flags.
   return listen + announced + "admin: { address: " + service.endpoint(kEdgeAdminPort) +
          " }\nworkers: 1\nregion: " + layout.network_names[service.network_index] +
          "\npeers: { self: " + service.name + ", listen: " + service.endpoint(kEdgePeerPort) +
          " }\ncontrol:\n  servers: " + control_servers(layout) +
          "\n  data: " + yaml_text(folders.service_dir(service)) +
+         "\n  join_token: " + yaml_text(folders.join_token_file(layout, ServiceRole::kEdge)) +
          "\nallow_files: [/]\ncache: { ram: 32MiB }\n";
 }
 

@@ -5,6 +5,7 @@
 
 #include "control-plane/api/server/computation.h"
 #include "control-plane/steering/next_map.h"
+#include "control-plane/steering/sites_without_region.h"
 #include "lib/wire/json_object_reader.h"
 
 namespace meridian::control {
@@ -53,11 +54,14 @@ std::optional<ApiResponse> refusal_to_restore(const std::string& region, const C
                           "This region is not being drained. If its edges are, see `meridian edge undrain`.");
 }
 
-void write_region(const steering::Region& region, wire::JsonWriter& to) {
+void write_region(const steering::Region& region, const SteeringSnapshot& now, wire::JsonWriter& to) {
   to.begin_object().key("region").string(region.name).key("state").string(name_of(region.health));
   to.key("relapses").number(region.relapses).key("unreachable_from").begin_array();
   for (const std::string& from : region.unreachable_from) to.string(from);
-  to.end_array().key("draining").boolean(region.draining).end_object();
+  to.end_array().key("draining").boolean(region.draining);
+  if (const std::vector<std::string> sites = find_sites_without_region(now, region.name); !sites.empty())
+    to.key("if_lost").string(steering::describe_sites_without_region(sites));
+  to.end_object();
 }
 
 }  // namespace
@@ -85,7 +89,8 @@ void SteeringRoutes::get_steering_map(const ApiRequest& request) const {
       .key("since_ms")
       .integer(logged.map_updated_at_ms());
   writer.key("version").number(maps_.config_version()).key("regions").begin_array();
-  for (const steering::Region& region : maps_.current_steering_inputs().regions) write_region(region, writer);
+  const SteeringSnapshot now = maps_.current_steering_inputs();
+  for (const steering::Region& region : now.regions) write_region(region, now, writer);
   writer.end_array();
   if (!maps_.measured_client_load().empty())
     writer.key("load").raw_json(maps_.measured_client_load().to_text());

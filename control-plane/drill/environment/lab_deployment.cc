@@ -58,9 +58,7 @@ void add_steering_plan(const config::FleetConfig& fleet, const config::SiteConfi
       setup.has_capacities = setup.has_capacities || now.regions[i].capacity > 0;
       region.load = loads[i];
       region.excess = excess_without(i, map, now);
-      planning::SteeringSnapshot without = now;
-      without.regions[i].health = wire::RegionHealthState::kDead;
-      region.exclusive_sites = find_sites_without_region(without);
+      region.exclusive_sites = find_sites_without_region(now, region.name);
     }
   }
 }

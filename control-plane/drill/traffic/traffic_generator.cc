@@ -131,7 +131,8 @@ void TrafficGenerator::mark_stalled_samples() {
   const std::int64_t now_us = (loop_.clock().mono_ns() - load_.began_ns) / 1000;
   const std::int64_t due_us = std::exchange(flushed_us_, now_us) + kFlushIntervalMs * 1000;
   const std::int64_t timeout_us = load_.timeout_ms * 1000;
-  if (now_us > due_us) stalls_.emplace_back(due_us, now_us);
+  // The overdue requests start at once, so the effect of a pause lasts up to twice as long.
+  if (now_us > due_us) stalls_.emplace_back(due_us, now_us + std::min(now_us - due_us, timeout_us));
   for (RequestSample& sample : samples_) {
     if (sample.succeeded()) continue;
     std::int64_t stalled_us = 0;

@@ -19,10 +19,13 @@ import { command, duration, percent, plural, shortNumber } from '../words/number
 function Forecast({ edge, all }: { edge: Edge; all: Edge[] }) {
   const others = all.filter((each) => each.name !== edge.name && each.state === 'up');
   const requests = edge.report?.requests_per_s ?? 0;
+  const map = usePoll<{ regions: { region: string; if_lost?: string }[] }>(others.length === 0 ? '/v1/map' : null, 10_000);
+  const ifLost = map.data?.regions.find((each) => each.region === edge.region)?.if_lost;
   if (others.length === 0) {
     return (
       <p>
         <strong>No other edge of {edge.region} is up.</strong> Steering sends the region's clients to another region, if there is one. Otherwise they get no answer once you stop this edge.
+        {ifLost && <strong> {ifLost}.</strong>}
       </p>
     );
   }
