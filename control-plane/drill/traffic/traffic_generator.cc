@@ -33,6 +33,7 @@ TrafficGenerator::TrafficGenerator(EventLoop& loop, const TrafficSettings& load,
       clients_(clients),
       load_(load),
       handlers_(std::move(handlers)),
+      stalls_(kFlushIntervalMs * 1000, load.timeout_ms * 1000),
       flush_timer_(loop, [this] { flush_samples(); }),
       timer_fd_(::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)),
       watch_(loop, timer_fd_.get(), *this) {
@@ -125,27 +126,8 @@ void TrafficGenerator::record_sample(std::size_t group, const DnsAnswerHistory& 
                       [this](const RequestSample& pinned) { samples_.push_back(pinned); });
 }
 
-// Marks the failed requests that lost a third of their timeout to pauses of this machine. A late flush timer
-// reveals a pause.
-void TrafficGenerator::mark_stalled_samples() {
-  const std::int64_t now_us = (loop_.clock().mono_ns() - load_.began_ns) / 1000;
-  const std::int64_t due_us = std::exchange(flushed_us_, now_us) + kFlushIntervalMs * 1000;
-  const std::int64_t timeout_us = load_.timeout_ms * 1000;
-  // The overdue requests start at once, so the effect of a pause lasts up to twice as long.
-  if (now_us > due_us) stalls_.emplace_back(due_us, now_us + std::min(now_us - due_us, timeout_us));
-  for (RequestSample& sample : samples_) {
-    if (sample.succeeded()) continue;
-    std::int64_t stalled_us = 0;
-    for (const auto& [from_us, to_us] : stalls_)
-      stalled_us += std::max<std::int64_t>(
-          std::min(to_us, sample.ended_us()) - std::max(from_us, sample.planned_us), 0);
-    sample.is_stalled = 3 * stalled_us > timeout_us;
-  }
-  std::erase_if(stalls_, [&](const auto& stall) { return stall.second < now_us - 2 * timeout_us; });
-}
-
 void TrafficGenerator::flush_samples() {
-  mark_stalled_samples();
+  stalls_.mark_stalled_samples((loop_.clock().mono_ns() - load_.began_ns) / 1000, samples_);
   const bool is_finished = is_ending_ && std::all_of(client_groups_.begin(), client_groups_.end(),
                                                      [](const auto& caller) { return caller->is_idle(); });
   if (!samples_.empty()) handlers_.on_samples(std::exchange(samples_, {}));

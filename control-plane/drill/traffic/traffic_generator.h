@@ -13,6 +13,7 @@
 #include "control-plane/drill/traffic/netns_thread.h"
 #include "control-plane/drill/traffic/pinned_clients.h"
 #include "control-plane/drill/traffic/simulated_client_group.h"
+#include "control-plane/drill/traffic/stall_detector.h"
 
 namespace meridian::drill {
 
@@ -40,7 +41,6 @@ class TrafficGenerator final : public NetnsThread::HostedObject, private FdHandl
   void on_fd_ready(bool readable, bool writable) override;
   void flush_samples();
   void record_sample(std::size_t group, const DnsAnswerHistory& history, const RequestSample& sample);
-  void mark_stalled_samples();
   const DnsAnswerHistory& dns_history_for(EventLoop& loop, const ClientDnsResolver* resolver, bool is_ipv6,
                                           std::size_t site);
 
@@ -56,9 +56,7 @@ class TrafficGenerator final : public NetnsThread::HostedObject, private FdHandl
   std::vector<std::unique_ptr<SimulatedClientGroup>> client_groups_;
   std::map<std::size_t, PinnedClients> pinned_;  // keyed by the index of the group whose requests they repeat
   std::vector<RequestSample> samples_;
-  std::int64_t flushed_us_ = 0;
-  std::vector<std::pair<std::int64_t, std::int64_t>>
-      stalls_;  // recent periods in which this thread did not run
+  StallDetector stalls_;
   Timer flush_timer_;
   std::int64_t first_us_ = 0;  // scheduled time of the first request
   std::uint64_t calls_ = 0;

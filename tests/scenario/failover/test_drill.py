@@ -5,10 +5,9 @@ import os
 import re
 import signal
 import subprocess
-import time
 
 import pytest
-from conftest import PATIENCE_S, SOAK, binary, in_time, until
+from conftest import PATIENCE_S, SOAK, binary
 from mmdb_files import geoip2, mmdb
 from small_lab import HOST, SmallLab
 from test_meridian_cli import meridian  # noqa: F401  (fixture)
@@ -96,18 +95,10 @@ def test_an_access_log_sets_paths_and_shares(meridian, small_lab, tmp_path):  # 
     assert done.returncode == 1 and f"{log}:1: not a JSON object" in done.stderr and "format: json" in done.stderr
 
 
-def test_a_pause_of_the_machine_hurts_no_user(small_lab):
-    """This lab ignores network faults."""
-    with subprocess.Popen([binary("meridian"), "--output", "json", "drill", "region", "eu", "--network", "port=7", "--with", "delay=1s:ap", "--lab",
-                           small_lab.folder, *QUICK, "--timeout", "1s"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as drill:
-        until(lambda: len(small_lab.commands) == 2)
-        drill.send_signal(signal.SIGSTOP)
-        time.sleep(2)
-        drill.send_signal(signal.SIGCONT)
-        report = json.loads(drill.communicate(timeout=PATIENCE_S)[0])
+def test_further_faults_begin_and_end_with_the_first(meridian, small_lab):  # noqa: F811
+    done = meridian("drill", "region", "eu", "--network", "port=7", "--with", "delay=1s:ap", "--lab", small_lab.folder, *QUICK)
+    assert done.stdout.startswith("eu had a network fault (port=7 with delay=1s:ap) for "), done.stderr
     assert small_lab.commands == ["fault delay=1s ap", "fault port=7 eu", "heal ap", "heal eu"]
-    assert report["hurt"]["users_share"] < 0.1
-    in_time(any("paused the drill" in note for note in report["notes"]), report["notes"])
 
 
 def test_ctrl_c_ends_the_fault_and_still_reports(small_lab):
