@@ -74,7 +74,7 @@ def search(programs: pathlib.Path, folder: pathlib.Path, seed: int, count: int) 
     def drill(size: int) -> list[dict]:
         # `places` locates the clients of a lab, so the name servers need not load a database.
         done = subprocess.run([programs / "meridian", "--output", "json", "drill", "random", *write_fleet(folder, size), "--seed", str(10 * seed + size),
-                               "--count", str(sizes.count(size)), "--jobs", str(math.ceil(sizes.count(size) / FAULTS_PER_LAB)),
+                               "--before", "9s", "--count", str(sizes.count(size)), "--jobs", str(math.ceil(sizes.count(size) / FAULTS_PER_LAB)),
                                "--json", folder / f"report-{size}.json", "--html", folder / f"report-{size}.html"],
                               capture_output=True, text=True, check=False, env={**os.environ, "MERIDIAN_GEO_DIR": str(folder)})
         if not done.stdout:

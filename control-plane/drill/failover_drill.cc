@@ -125,13 +125,16 @@ Result<void> FailoverDrill::run() {
 std::string FailoverDrill::why_unready_for_fault() const {
   constexpr std::size_t kOneOf = 20;
   std::vector<std::size_t> good(options_.load.topology->places.size());
-  std::size_t failed = 0;
+  std::size_t failed = 0, counted = 0;
   const RequestSample* example = nullptr;
   for (const RequestSample& sample : record_.samples) {
+    // A fleet that has just started may fail requests of the warm-up.
+    const std::size_t weight = !options_.is_lab || sample.planned_us >= record_.warm_us ? 1 : 0;
+    counted += weight;
     if (sample.succeeded()) {
       ++good[record_.clients[sample.client].place];
     } else {
-      ++failed;
+      failed += weight;
       example = &sample;
     }
   }
@@ -140,8 +143,8 @@ std::string FailoverDrill::why_unready_for_fault() const {
     if (good[place] == 0)
       return "no client in " + options_.load.topology->places[place].name + " gets a good answer" + why;
   }
-  if (failed * kOneOf > record_.samples.size())
-    return format_ratio_as_percent(failed, record_.samples.size()) + " of the requests fail" + why;
+  if (failed * kOneOf > counted)
+    return format_ratio_as_percent(failed, counted) + " of the requests fail" + why;
   return options_.needs_clients && !has_target_region_served_clients()
              ? region_ + " serves none of the clients, so its loss would affect nobody"
              : "";

@@ -27,10 +27,13 @@ Result<DrillTopology> load_world(const std::string& folder) {
 //
 // - Half are unique to this location, so that a region that takes over its clients has cache misses.
 // - One in five is uncacheable or must be revalidated, so that caches cannot hide an origin outage.
-std::vector<std::string> generated_object_paths(std::size_t place) {
+// - All are requested before the fault. With cold caches, the loss of an origin would hurt every user.
+std::vector<std::string> generated_object_paths(std::size_t place, const DrillSchedule& pace) {
   constexpr std::size_t kObjects = 40;
+  const std::size_t warmed = static_cast<std::size_t>(pace.before_ms) * pace.rate / 1500;
+  const std::size_t count = std::clamp<std::size_t>(warmed / 5 * 5, 5, kObjects);
   std::vector<std::string> targets;
-  for (std::size_t i = 0; i < kObjects; ++i) {
+  for (std::size_t i = 0; i < count; ++i) {
     const std::size_t seed = i % 2 == 0 ? i : (place + 1) * kObjects + i;
     const std::string policy = i % 10 == 4   ? "no-store"
                                : i % 10 == 9 ? "max-age%3D1%2Cmust-revalidate"
@@ -109,7 +112,7 @@ Result<DrillScenario> make_lab_scenario(const std::string& folder, const DrillOp
   const auto is_users = [](const LabDeployment::Origin& origin) { return origin.is_user_app; };
   if (paths.empty() && std::any_of(setup->origins.begin(), setup->origins.end(), is_users)) paths = {"/"};
   for (std::size_t place = 0; place < scene.world.places.size(); ++place)
-    scene.targets.push_back(paths.empty() ? generated_object_paths(place) : paths);
+    scene.targets.push_back(paths.empty() ? generated_object_paths(place, plan.schedule()) : paths);
   scene.needs_clients = !plan.allows_idle && !can_affect_other_regions(*setup, faulty, *fault);
   scene.setup = *std::move(setup);
   return scene;
