@@ -16,6 +16,7 @@ struct RegionProber::Target {
   std::string host;  // host of the probed URL; empty if there are several URLs
   health::ProbeState probes;
   std::size_t current = 0;
+  std::int64_t added_ms = 0;
   bool is_draining = false;
   bool is_evidence = true;  // false if the last probe says nothing about the edges behind the URL
   bool is_required = false;
@@ -67,6 +68,7 @@ std::unique_ptr<RegionProber::Target> RegionProber::make_probe_target(std::vecto
   auto made =
       std::make_unique<Target>(Target{std::move(urls), std::move(host), health::ProbeState(context_.rules)});
   Target& target = *made;
+  target.added_ms = context_.loop.clock().mono_ms();
   // Delay the first probe by a random time. All nodes that probe this region receive the fleet configuration
   // at the same time, and must not probe in lockstep.
   const auto first_ms = static_cast<std::int64_t>(context_.loop.random().next_u64() %
@@ -106,6 +108,11 @@ void RegionProber::on_response(Target& target, const PeriodicProber::Response& r
   if (probe.status == 431 && std::exchange(target.accepts_padding, false)) return;
   target.is_evidence = response.is_allowed && !is_redirect_to_probed_port(target, probe.status);
   ProbeAnswer answer = probe.status == 0 ? ProbeAnswer() : parse_probe_answer(probe.status, response.body);
+  // An edge that has just joined gets as long for its configuration as a silent one gets for an answer.
+  const bool is_starting = probe.status == 503 && !answer.absence.empty() && !target.probes.is_state_known();
+  if (is_starting &&
+      context_.loop.clock().mono_ms() - target.added_ms < context_.rules.fall * context_.rules.timeout_ms)
+    return;
   if (!answer.absence.empty()) probe = {0, probe.latency_ms, url + ": " + answer.absence};
   // An older edge does not list its hosts.
   if (probe.status == 200 && target.small_left == 0 && !answer.hosts)

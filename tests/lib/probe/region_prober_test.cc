@@ -121,6 +121,14 @@ TEST_F(RegionWatchTest, OnlyAWholeAnswerOfAConfiguredEdgeCounts) {
   }
 }
 
+TEST_F(RegionWatchTest, NewEdgeHasNoStateWhileItAwaitsItsConfiguration) {
+  context_.rules.timeout_ms = 600'000;
+  ScriptedEdge edge(*loop_, "HTTP/1.1 503 No\r\nContent-Length: 31\r\n\r\nthis edge has no configuration\n");
+  watch_.set_urls({edge.url()});
+  until([&] { return edge.asked > 5; });
+  EXPECT_EQ(state(), std::nullopt);
+}
+
 TEST_F(RegionWatchTest, RedirectOfPlainHttpLeavesTheDecisionToHttps) {
   ScriptedEdge balancer(*loop_, "HTTP/1.1 301 Moved\r\nContent-Length: 0\r\n\r\n"), secure(*loop_, "");
   watch_.set_urls({balancer.url(), "https" + secure.url().substr(4)});
