@@ -175,7 +175,8 @@ def test_a_killed_region_is_dead_until_it_answers_again(world, meridian):  # noq
     assert meridian("why", "mars").returncode == 1
 
 
-def test_a_shield_that_is_dead_for_the_fleet_is_not_asked(world, app):
+@pytest.mark.parametrize(("way", "state"), [("closed", "dead"), ("errors", "ill")])
+def test_a_shield_that_fails_for_the_fleet_is_not_asked(world, app, way, state):
     """Its edge would still answer others: all go by the verdict, so that they ask the same region in its place."""
     app.say("*", Say(fields={"Cache-Control": "max-age=600"}, body="page"))
     it = world("ap", "eu", "us", shield="eu")
@@ -186,9 +187,9 @@ def test_a_shield_that_is_dead_for_the_fleet_is_not_asked(world, app):
         return "eu-1" in edge.get(f"/look-{next(numbers)}")["Cache-Status"]
 
     until(lambda: all(asks_shield(edge) for edge in askers))
-    it.doors["eu"].ways = lambda observer: "closed"
+    it.doors["eu"].ways = lambda observer: way
     until(lambda: not any(asks_shield(edge) for edge in askers))
-    assert it.state("eu") == "dead"
+    assert it.state("eu") == state
     for path in [f"/page-{number}" for number in range(20)]:
         got = [edge.get(path) for edge in askers]
         assert not any("eu-1" in each["Cache-Status"] for each in got)
