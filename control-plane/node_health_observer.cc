@@ -24,7 +24,7 @@ Result<std::unique_ptr<NodeHealthObserver>> NodeHealthObserver::create(const con
                                                                        Dependencies parts) {
   std::unique_ptr<NodeHealthObserver> votes(new NodeHealthObserver(std::move(parts)));
   auto observer = create_node_observer(
-      "meridian-control", *config.observe, config.observe->secret_file, /*trusts_regions=*/false,
+      "meridian-control", *config.observe, config.observe->secret_file,
       {.loop = votes->parts_.loop, .on_update = votes->parts_.on_update, .logger = votes->parts_.logger});
   if (!observer) return Failure(observer.error());
   votes->observer_ = *std::move(observer);

@@ -43,6 +43,8 @@ void ObserverRoutes::record_heartbeat(const ApiRequest& request, const std::stri
             " is not in steering.name_servers. Add it there, or start the name server with --join."));
   Result<wire::NameServerReport> report = wire::parse_name_server_report(request.call->body());
   if (!report) return request.respond(problem_response(400, "invalid-request", report.error().context));
+  std::optional<wire::NameServerHealthReport> votes = std::exchange(report->health, std::nullopt);
+  if (votes && on_votes_ && registry_.is_allowed(request.call->peer())) on_votes_(*std::move(votes));
   std::string server = peer_ip + " " + report->host;
   if (!report->listen.empty()) server.append(" ").append(report->listen.front());
   dns_challenges_.record_heartbeat(

@@ -29,6 +29,10 @@ class ObserverRoutes final : public RouteHandler {
   void set_roster(NameServerRoster& roster) { roster_ = &roster; }
   // Sets a callback for every registration of a name server.
   void set_registration_callback(std::function<void()> callback) { on_registration_ = std::move(callback); }
+  // Sets the receiver of the probe results of name servers in `steering.name_servers`.
+  void set_vote_callback(std::function<void(wire::NameServerHealthReport)> callback) {
+    on_votes_ = std::move(callback);
+  }
   // Makes the responses to heartbeats carry the DNS-01 challenges in `log`, which must outlive the listener.
   void serve_dns_challenges_from(const ClusterLog& log) { log_ = &log; }
   const DnsChallengeDistributor& dns_challenges() const { return dns_challenges_; }
@@ -44,6 +48,7 @@ class ObserverRoutes final : public RouteHandler {
   const ClusterLog* log_ = nullptr;
   DnsChallengeDistributor dns_challenges_;
   std::function<void()> on_registration_;
+  std::function<void(wire::NameServerHealthReport)> on_votes_;
 };
 
 }  // namespace meridian::control

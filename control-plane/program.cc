@@ -192,6 +192,7 @@ void ControlNodeProcess::create_components() {
   create_join_components();
   settings_ = std::make_unique<FleetSettingsReader>(*log_, *thread_, [this](const FleetSettings& settings) {
     health_->set_rules(settings.health ? std::optional(settings.health->rules) : std::nullopt);
+    if (settings.health) health_->set_listed_regions(settings.health->listed_regions);
     if (node_votes_ != nullptr) node_votes_->set_health_settings(settings.health);
     observers_->set_allowed_name_servers(settings.name_servers);
     problems_->name_servers().set_declared(settings.declared_name_servers, loop_->now_ms());
@@ -219,8 +220,9 @@ void ControlNodeProcess::create_components() {
   console_ = std::make_unique<ConsoleRoutes>(*loop_, *log_, *sessions_, config_.nodes);
   site_history_ = std::make_unique<SiteTrafficHistory>(*loop_, *reports_);
   traffic_ = std::make_unique<TrafficRoutes>(*site_history_);
-  problems_ = std::make_unique<ProblemMonitor>(*loop_, *log_, *reports_, *site_history_, *health_,
+  problems_ = std::make_unique<ProblemMonitor>(*loop_, *log_, *reports_, *site_history_, *health_, *maps_,
                                                *gone_edges_, config_.edge_silence_ms);
+  observers_->set_vote_callback(std::bind_front(&HealthController::record_name_server_report, health_.get()));
   observers_->set_roster(problems_->name_servers());
   overview_ = std::make_unique<OverviewRoutes>(*loop_, *log_, *reports_, *problems_, *health_, thread_.get());
   RouteHandlers::Dependencies parts{*loop_,

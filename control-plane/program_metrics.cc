@@ -108,7 +108,7 @@ void report_health(const HealthController& health, const ClusterState& state, st
   const std::vector<RegionHealth> regions = health.health_by_region();
   for (std::size_t i = 0; i < std::min(regions.size(), kMaxRegionSums); ++i) {
     const RegionHealth& region = regions[i];
-    if (!region.has_joined) continue;
+    if (!region.is_judged) continue;
     const VerdictRecord* const kept = state.region_health_verdicts().find(region.name);
     const wire::RegionHealthVerdict verdict = kept == nullptr ? wire::RegionHealthVerdict() : kept->verdict;
     for (const wire::RegionHealthState each : kStates) {

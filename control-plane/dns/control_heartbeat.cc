@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -46,7 +47,13 @@ ControlHeartbeat::ControlHeartbeat(EventLoop& loop, const config::DnsControlConf
       resolver_(Resolver::create(loop, {})),
       timer_(loop, [this] { send_heartbeats(); }) {}
 
+void ControlHeartbeat::send_soon() {
+  constexpr std::int64_t kMinPauseMs = 200;
+  timer_.arm(std::max<std::int64_t>(sent_ms_ + kMinPauseMs - loop_.now_ms(), 1));
+}
+
 void ControlHeartbeat::send_heartbeats() {
+  sent_ms_ = loop_.now_ms();
   timer_.arm(kIntervalMs);
   // The token file may have changed. While it cannot be read, the last token stays in use.
   if (const Result<std::string> token = read_first_line(config_.token_file); token && !token->empty()) {

@@ -28,8 +28,11 @@ class ControlHeartbeat {
   ControlHeartbeat(const ControlHeartbeat&) = delete;
   ControlHeartbeat& operator=(const ControlHeartbeat&) = delete;
 
- private:
   static constexpr std::int64_t kIntervalMs = 1000;
+  // Sends the next heartbeat early.
+  void send_soon();
+
+ private:
   // Pause after a refusal, as from a node whose release lacks the route.
   static constexpr std::int64_t kRefusedPauseMs = 30'000;
   // Time for which the challenges of an unreachable node are still served.
@@ -57,6 +60,7 @@ class ControlHeartbeat {
   std::set<std::string> challenges_;  // the union over all nodes, because some may lag
   std::string fields_;
   std::vector<ControlNode> nodes_;
+  std::int64_t sent_ms_ = 0;
   Timer timer_;
 };
 

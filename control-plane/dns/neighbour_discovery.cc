@@ -44,8 +44,10 @@ NeighbourDiscovery::NeighbourDiscovery(EventLoop& loop, const config::DnsConfig&
 void NeighbourDiscovery::set_fleet_config(const config::FleetConfig& fleet) {
   if (!fleet.health || !fleet.steering) return timer_.cancel();
   source_ = {};
+  listed_ips_.clear();
   for (const config::NameServerConfig& server : fleet.steering->name_servers) {
     for (const SocketAddress& address : server.addresses) {
+      listed_ips_.insert(address.ip());
       const bool is_own = std::any_of(listen_.begin(), listen_.end(),
                                       [&](const auto& each) { return each.address.ip() == address.ip(); });
       if (is_own && (!source_.is_valid() || source_.family() != AF_INET)) source_ = address;
@@ -138,8 +140,13 @@ void NeighbourDiscovery::end_registration_round() {
     merged.members.insert(merged.members.end(), each.members.begin(), each.members.end());
     merged.is_complete = merged.is_complete || each.is_complete;
   }
-  if (!merged.is_complete)
-    merged.members.insert(merged.members.end(), group_.members.begin(), group_.members.end());
+  // A neighbour that has lost the control plane cannot register, and needs the others' votes most. It stays
+  // while the configuration lists it, unless another process has taken its address.
+  for (const SocketAddress& known : group_.members) {
+    const bool is_replaced = std::ranges::count(merged.members, known.ip(), &SocketAddress::ip) > 0;
+    if (!merged.is_complete || (listed_ips_.contains(known.ip()) && !is_replaced))
+      merged.members.push_back(known);
+  }
   const std::uint16_t registered_port = merged.self.port();
   apply_observer_group(std::move(merged));
   if (!group_.secret.empty() && group_.self.port() != registered_port && timer_.is_armed()) timer_.arm(1);

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -76,6 +77,7 @@ class NeighbourDiscovery {
   std::string saved_;
   std::optional<std::int64_t> answered_ms_;
   bool has_reported_alone_ = false;
+  std::set<std::string> listed_ips_;  // the addresses in `steering.name_servers`
   Timer timer_;
 };
 

@@ -117,7 +117,11 @@ Result<void> DnsServerProgram::start_health_monitor() {
            [this](std::vector<wire::RegionHealthVerdict> in_force) {
              zones_->set_input_and_rebuild(std::move(in_force));
            },
-       .logger = process_logger()});
+       .logger = process_logger(),
+       .on_own_view_changed =
+           [this] {
+             if (heartbeat_ != nullptr) heartbeat_->send_soon();
+           }});
   if (!votes) return Failure(votes.error());
   health_monitor_ = *std::move(votes);
   return {};
@@ -284,6 +288,7 @@ Result<void> DnsServerProgram::start_heartbeat() {
   const auto make_report = [this] {
     wire::NameServerReport report;
     for (const SocketAddress& address : listen_addresses_) report.listen.push_back(address.ip());
+    if (health_monitor_ != nullptr) report.health = health_monitor_->health_report();
     report.old_geo_files = geo_status_->old_files(loop_->wall_ms());
     return report;
   };

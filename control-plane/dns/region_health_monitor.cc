@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "config/fleet/origin_addresses.h"
+#include "control-plane/dns/control_heartbeat.h"
 #include "control-plane/dns/saved_state.h"
 #include "control-plane/observer/health_probe_settings.h"
 #include "control-plane/observer/node_observer_reports.h"
@@ -20,9 +21,8 @@ std::string state_folder(const config::DnsConfig& config) {
   return config.control ? config.control->data_folder : std::string();
 }
 
-// Returns the default health observer settings. An observer cannot vote on its own region, so the name server
-// gets a unique pseudo-region. It can then declare any real region dead, even if that region's edges and the
-// control plane fail together.
+// Returns the default health observer settings. The name stands in for the region, which the observer
+// infers; see make_node_report().
 config::DnsObserveConfig default_observe_config(Random& random) {
   constexpr std::size_t kMaxHostBytes = 40;
   config::DnsObserveConfig config;
@@ -57,13 +57,16 @@ Result<std::unique_ptr<RegionHealthMonitor>> RegionHealthMonitor::create(const c
   const std::string& own_secret = self->config_.secret_file;
   auto observer = control::create_node_observer("meridian-dns", self->config_,
                                                 own_secret.empty() ? config.cookie_secret_file : own_secret,
-                                                /*trusts_regions=*/true,
+
                                                 {.loop = self->deps_.loop,
                                                  .on_update = [self] { self->count_health_votes(); },
                                                  .logger = self->deps_.logger,
-                                                 .platform = self->deps_.platform});
+                                                 .platform = self->deps_.platform,
+                                                 .on_own_view_changed = self->deps_.on_own_view_changed});
   if (!observer) return Failure(observer.error());
   self->observer_ = *std::move(observer);
+  for (const config::DnsListenConfig& listen : config.listen)
+    self->observer_->add_own_address(listen.address);
   if (Result<void> read = self->load_saved_state(); !read) return Failure(read.error());
   if (config.observe) return votes;
   auto discovery = NeighbourDiscovery::create(self->deps_.loop, config, *self->observer_, self->deps_.logger);
@@ -95,7 +98,6 @@ RegionHealthMonitor::RegionHealthMonitor(const config::DnsConfig& config, Depend
 void RegionHealthMonitor::set_fleet_config(const config::FleetConfig& fleet) {
   std::optional<control::HealthProbeSettings> probe_settings = control::extract_health_probe_settings(fleet);
   regions_.clear();
-  addresses_.clear();
   timer_.cancel();
   if (discovery_ != nullptr) discovery_->set_fleet_config(fleet);
   if (!probe_settings) {
@@ -104,12 +106,9 @@ void RegionHealthMonitor::set_fleet_config(const config::FleetConfig& fleet) {
       deps_.logger.warning(
           "the fleet's document has no `health`, so `observe` has no effect; add `health: {}` to the "
           "document");
-    return observer_->configure(std::nullopt, {});
+    return observer_->configure(std::nullopt);
   }
-  for (const config::FleetRegionConfig& region : fleet.regions) {
-    regions_.push_back(region.name);
-    for (const SocketAddress& address : region.addresses) addresses_[region.name].push_back(address.ip());
-  }
+  for (const config::FleetRegionConfig& region : fleet.regions) regions_.push_back(region.name);
   if (!has_control_) {
     expected_.clear();
     for (const config::FleetRegionConfig& region : fleet.regions) {
@@ -123,6 +122,14 @@ void RegionHealthMonitor::set_fleet_config(const config::FleetConfig& fleet) {
   if (!has_started_)
     startup_ = health::StartupHealthCheck(expected_, probe_settings->rules, deps_.loop.clock().mono_ms());
   timer_.arm(kTickMs);
+}
+
+std::optional<wire::NameServerHealthReport> RegionHealthMonitor::health_report() {
+  if (regions_.empty()) return std::nullopt;
+  wire::NameServerHealthReport report{config::observer_name(config_), config_.region,
+                                      observer_->build_local_health_view()};
+  report.view.next_report_within_ms = ControlHeartbeat::kIntervalMs;
+  return report;
 }
 
 void RegionHealthMonitor::wait_for_first_probes() {
@@ -161,7 +168,6 @@ void RegionHealthMonitor::count_health_votes() {
   observer_->set_expected_regions(is_leader_reachable ? std::set<std::string>() : expected_);
   const std::vector<control::ObserverReport> observer_reports =
       control::collect_node_observer_reports(*observer_);
-  is_alone_ = observer_reports.size() < 2;
   own_.count_votes(observer_reports, regions_, now_ms);
   if (is_leader_reachable) {
     own_.apply_leader_verdicts(leader_verdicts_);
@@ -170,7 +176,7 @@ void RegionHealthMonitor::count_health_votes() {
   for (const wire::RegionHealthVerdict& verdict : own_.local_verdicts()) {
     if (verdict.state != wire::RegionHealthState::kDead && verdict.faults.empty())
       decided_.erase(verdict.region);
-    else if (!should_defer_to_leader())
+    else if (!should_defer_to_leader() || own_.is_corroborated(verdict.region))
       decided_.insert(verdict.region);
   }
   std::vector<wire::HealthObservation> observations;
@@ -195,16 +201,15 @@ void RegionHealthMonitor::persist_ever_reachable_regions() {
 }
 
 // Returns true if the leader's health verdicts, which come from the edges' probes, take precedence over this
-// name server's. All of these must hold:
-// - No other name server confirms this one's view.
+// name server's where no second observer confirms them. Both of these must hold:
 // - The neighbours are discovered automatically (the default), and the leader is reachable.
 // - At least two regions are alive, because edges probe only other regions.
 bool RegionHealthMonitor::should_defer_to_leader() const {
   const auto dead = static_cast<std::size_t>(std::count_if(
       leader_verdicts_.begin(), leader_verdicts_.end(), [this](const wire::RegionHealthVerdict& each) {
-        return each.state == wire::RegionHealthState::kDead && addresses_.contains(each.region);
+        return each.state == wire::RegionHealthState::kDead && std::ranges::count(regions_, each.region) > 0;
       }));
-  return regions_.size() > dead + 1 && discovery_ != nullptr && is_alone_ && deps_.is_leader_reachable() &&
+  return regions_.size() > dead + 1 && discovery_ != nullptr && deps_.is_leader_reachable() &&
          discovery_->is_control_plane_reachable();
 }
 
@@ -221,7 +226,6 @@ std::vector<wire::RegionHealthVerdict> RegionHealthMonitor::verdicts_from_votes(
 
 std::vector<wire::RegionHealthVerdict> RegionHealthMonitor::effective_health_verdicts() const {
   std::vector<wire::RegionHealthVerdict> verdicts = verdicts_from_votes();
-  control::prefer_local_address_faults(verdicts, own_.local_verdicts(), addresses_);
   for (const std::string& region : startup_.excluded_regions()) {
     std::erase_if(verdicts, [&](const wire::RegionHealthVerdict& each) { return each.region == region; });
     verdicts.push_back({region, wire::RegionHealthState::kDead, {}, 0, {}});

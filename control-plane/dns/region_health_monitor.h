@@ -9,13 +9,13 @@
 
 #include "config/schema/dns_config.h"
 #include "control-plane/dns/neighbour_discovery.h"
-#include "control-plane/health/fault_arbiter.h"
 #include "control-plane/health/local_health_verdicts.h"
 #include "lib/base/logger.h"
 #include "lib/health/startup_health_check.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/probe/node_health_observer.h"
 #include "lib/stats/registry.h"
+#include "lib/wire/name_server_report.h"
 
 namespace meridian::name_server {
 
@@ -34,6 +34,8 @@ class RegionHealthMonitor {
     std::function<void(std::vector<wire::RegionHealthVerdict>)> changed;
     Logger logger;
     probe::ObserverPlatform platform = {};
+    // Called when health_report() has news for the control plane. Optional.
+    std::function<void()> on_own_view_changed = {};
   };
   [[nodiscard]] static Result<std::unique_ptr<RegionHealthMonitor>> create(const config::DnsConfig& config,
                                                                            Dependencies deps);
@@ -45,6 +47,8 @@ class RegionHealthMonitor {
   void set_leader_verdicts(std::vector<wire::RegionHealthVerdict> verdicts);
   // Returns the effective health verdicts.
   std::vector<wire::RegionHealthVerdict> effective_health_verdicts() const;
+  // Returns this node's probe results for its heartbeat, or nullopt without `health`.
+  std::optional<wire::NameServerHealthReport> health_report();
   // Runs the event loop until the first probes show which regions respond, for at most
   // StartupHealthCheck::kMaxWaitMs.
   void wait_for_first_probes();
@@ -71,7 +75,6 @@ class RegionHealthMonitor {
 
   // Region names from the fleet configuration; empty if it has no `health`.
   std::vector<std::string> regions_;
-  control::RegionAddresses addresses_;
   std::vector<wire::RegionHealthVerdict> leader_verdicts_;
   control::LocalHealthVerdicts own_;
   // Regions expected to respond to this node's probes. With a control plane, these are the regions that have
@@ -80,7 +83,6 @@ class RegionHealthMonitor {
   health::StartupHealthCheck startup_;
   bool has_started_ = false;
   bool is_waiting_ = false;  // true while wait_for_first_probes() runs the loop
-  bool is_alone_ = true;     // true if no neighbour took part in the last vote count
 
   // Regions that this name server found dead or faulty while it was not deferring to the leader. Its own
   // verdicts on them stay in effect when the leader becomes reachable again.

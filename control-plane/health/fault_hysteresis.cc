@@ -12,13 +12,16 @@ void FaultHysteresis::update_histories(const std::vector<wire::AddressFault>& in
     const auto [found, is_new] = histories_.try_emplace({fault.site, fault.address});
     History& history = found->second;
     if (is_new || !before[found->first].is_in_force) {
-      const bool is_relapse = !is_new && fault.state != wire::AddressFaultState::kDraining;
+      const bool is_relapse = !is_new && fault.state != wire::AddressFaultState::kDraining &&
+                              !history.restarts.was_restart(now_ms);
+      history.restarts.record_failure(now_ms);
       if (!is_relapse) history.holds.reset();
       history.hold_ms = is_relapse ? history.holds.next_ms() : 0;
       history.voted_ms = now_ms;
     }
     history.is_in_force = true;
     history.in_force_ms = now_ms;
+    history.restarts.record_recovery(now_ms);  // the last of these calls is the one that counts
   }
 }
 

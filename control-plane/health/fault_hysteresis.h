@@ -7,7 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "control-plane/health/address_votes.h"
+#include "control-plane/health/health_vote_counter.h"
+#include "control-plane/health/restart_allowance.h"
 #include "lib/base/backoff.h"
 
 namespace meridian::control {
@@ -35,6 +36,7 @@ class FaultHysteresis {
     std::int64_t voted_ms = 0;     // last time that health probes confirmed the fault or were inconclusive
     Backoff holds{kFirstHoldMs, kMaxHoldMs};
     std::int64_t hold_ms = 0;
+    RestartAllowance restarts;
   };
   void update_histories(const std::vector<wire::AddressFault>& in_force, std::int64_t now_ms);
 

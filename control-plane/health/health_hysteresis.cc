@@ -34,7 +34,12 @@ std::int64_t HealthHysteresis::required_hold_time_ms(const wire::RegionHealthVer
                                                      const VoteTally& count) const {
   if (count.state > in_force.state) return count.is_conclusive ? 0 : settle_ms_;
   const bool is_better = is_worse_anywhere(count, in_force);
-  if (!is_better || in_force.relapses == 0) return settle_ms_;
+  // Damping keeps clients at other regions, so it is of no use while all are down.
+  const bool is_needed = count.state == wire::RegionHealthState::kUp && regions_.size() > 1 &&
+                         std::ranges::none_of(regions_, [](const auto& each) {
+                           return each.second.state == wire::RegionHealthState::kUp;
+                         });
+  if (!is_better || in_force.relapses == 0 || is_needed) return settle_ms_;
   return std::max(settle_ms_, Backoff(kFirstHoldMs, kMaxHoldMs).delay_ms(in_force.relapses - 1));
 }
 
@@ -62,7 +67,12 @@ std::optional<wire::RegionHealthVerdict> HealthHysteresis::verdict_if_region_sta
   Region& known = found->second;
   if (is_new || known.state != now.state || known.unreachable_from != now.unreachable_from) {
     const bool has_improved = is_new ? now.is_healthy() : is_worse_anywhere(now, known);
-    known = {now.state, now.unreachable_from, has_improved, {}, 0};
+    constexpr auto kUp = wire::RegionHealthState::kUp;
+    const bool has_failed = !is_new && known.state == kUp && now.state != kUp;
+    if (has_failed) known.restarts.record_failure(now_ms);
+    if (known.state != kUp && now.state == kUp) known.restarts.record_recovery(now_ms);
+    known = {now.state,      now.unreachable_from,          has_improved, {}, 0,
+             known.restarts, known.has_served || has_failed};
   }
   if (!warmup_start_ms_) warmup_start_ms_ = now_ms;
   if (now_ms - *warmup_start_ms_ < warmup_ms_) return std::nullopt;
@@ -75,7 +85,8 @@ std::optional<wire::RegionHealthVerdict> HealthHysteresis::verdict_if_region_sta
     return std::nullopt;
   wire::RegionHealthVerdict verdict{region, count.state, count.unreachable_from, now.relapses, count.votes};
   if (known.has_improved && is_worse_anywhere(now, count)) {
-    const bool is_relapse = in_force != nullptr && age_ms < kRelapseMs;
+    const bool is_relapse =
+        in_force != nullptr && age_ms < kRelapseMs && known.has_served && !known.restarts.was_restart(now_ms);
     verdict.relapses = is_relapse ? now.relapses + 1 : 0;
   }
   return verdict;

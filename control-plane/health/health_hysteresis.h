@@ -45,6 +45,8 @@ class HealthHysteresis {
                                                               const wire::RegionHealthVerdict* in_force,
                                                               std::int64_t age_ms, const VoteTally& count,
                                                               std::int64_t now_ms);
+  // Declares that the region has no edges yet, so that its first failure later is no relapse.
+  void mark_as_new(const std::string& region) { regions_[region].has_served = false; }
   // Erases the state of all regions that are not in `regions`.
   template <class Regions>
   void erase_regions_not_in(const Regions& regions) {
@@ -60,6 +62,8 @@ class HealthHysteresis {
     std::string
         pending_change;  // description of the pending change that the votes call for; empty if there is none
     std::int64_t pending_since_ms = 0;
+    RestartAllowance restarts = {};
+    bool has_served = true;  // false from mark_as_new() until the first failure after that
   };
   std::optional<wire::RegionHealthVerdict> verdict_if_region_state_changed(
       const std::string& region, const wire::RegionHealthVerdict* in_force, std::int64_t age_ms,

@@ -1,190 +1,183 @@
 #include "control-plane/health/health_vote_counter.h"
 
 #include <algorithm>
-#include <array>
+#include <map>
 #include <utility>
 
+#include "lib/wire/text.h"
+
 namespace meridian::control {
-namespace {
 
 using wire::RegionHealthState;
 
-bool finds_dead(const ObserverReport& observer_report, std::string_view region) {
-  return std::any_of(observer_report.observations.begin(), observer_report.observations.end(),
-                     [&](const wire::HealthObservation& each) {
-                       return each.region == region && each.state == RegionHealthState::kDead;
-                     });
+// One observer's opinion on a region, an address, or a site at an address.
+struct HealthVoteCounter::Ballot {
+  ProbeResultWithObserver source;
+  int severity = 0;  // 0 if the target works
+  std::string_view why = {};
+  Blame blame = Blame::kTarget;
+  bool is_weak = false;  // a success that neither refutes a failure nor ends a verdict
+
+  std::string evidence() const { return source.report->observer + ": " + std::string(why); }
+};
+
+struct HealthVoteCounter::Outcome {
+  std::optional<Ballot> decision;
+  std::vector<Ballot> votes;  // one for each location
+  std::vector<std::string> abstain;
+  std::string doubt;
+  bool is_from_inside = false;
+  std::size_t witnesses = 0;
+};
+
+namespace {
+
+// Length limit for a fault's reason: a verdict lists one reason per fault and must fit in a log entry.
+constexpr std::size_t kMaxFaultReasonBytes = 200;
+
+// Returns the worst ballot that more than half of the ballots equal or exceed.
+template <class Ballots>
+auto majority_ballot(Ballots ballots) {
+  std::ranges::stable_sort(ballots, {}, [](const auto& each) { return each.severity; });
+  return ballots[(ballots.size() - 1) / 2];
 }
 
-// Counts votes and yields the worst state that a majority agrees on, where a vote for dead also counts as
-// ill.
-class Majority {
- public:
-  void add(RegionHealthState state) { ++counts_[static_cast<std::size_t>(state)]; }
-  std::size_t voices() const { return counts_[0] + counts_[1] + counts_[2]; }
-  RegionHealthState state() const {
-    if (2 * counts_[2] > voices()) return RegionHealthState::kDead;
-    return 2 * (counts_[1] + counts_[2]) > voices() ? RegionHealthState::kIll : RegionHealthState::kUp;
-  }
-
- private:
-  std::array<std::size_t, 3> counts_ = {};
-};
+// Keeps only the ballots that `is_preferred` accepts. Returns false, and keeps all, if there is none.
+template <class Ballots, class Predicate>
+bool prefer_ballots(Ballots& ballots, const Predicate& is_preferred) {
+  if (std::ranges::none_of(ballots, is_preferred)) return false;
+  std::erase_if(ballots, [&](const auto& each) { return !is_preferred(each); });
+  return true;
+}
 
 }  // namespace
 
 HealthVoteCounter::HealthVoteCounter(std::span<const ObserverReport> observer_reports, Regions dead)
-    : dead_(std::move(dead)) {
-  for (const ObserverReport& observer_report : observer_reports) {
-    reports_by_region_[observer_report.region].push_back(&observer_report);
-    for (const wire::HealthObservation& each : observer_report.observations) {
-      if (each.region != observer_report.region)
-        observations_by_target_[each.region].push_back({&observer_report, &each});
-    }
-  }
-}
+    : dead_(std::move(dead)), attribution_(observer_reports) {}
 
-const HealthVoteCounter::Observations& HealthVoteCounter::probe_results_from_other_regions(
-    std::string_view region) const {
-  static const Observations kNone;
-  const auto found = observations_by_target_.find(region);
-  return found == observations_by_target_.end() ? kNone : found->second;
-}
-
-bool HealthVoteCounter::has_voter_in_live_region(std::string_view region) const {
-  const Observations& observed = probe_results_from_other_regions(region);
-  return std::any_of(observed.begin(), observed.end(), [&](const ProbeResultWithObserver& each) {
-    return !dead_.contains(each.report->region);
+// Removes the failures that are not the target's or the path's, and marks the successes between lost probes.
+void HealthVoteCounter::attribute_failures(std::vector<Ballot>& ballots, FaultAttribution::Family family,
+                                           Outcome& to) const {
+  const bool has_live_voter = std::ranges::any_of(ballots, [&](const Ballot& each) {
+    return !each.source.is_inside() && !dead_.contains(each.source.report->region);
   });
+  for (Ballot& ballot : ballots) {
+    const auto& [report, seen] = ballot.source;
+    if (ballot.severity == 0 && FaultAttribution::path_state(*seen, family) != wire::PathState::kLossy)
+      continue;
+    // The observers of a dead region may have been cut off until now.
+    const bool is_outdated = has_live_voter && !ballot.source.is_inside() && dead_.contains(report->region);
+    ballot.blame = is_outdated ? Blame::kObserver : attribution_.attribute(ballot.source, family);
+    ballot.is_weak =
+        ballot.severity == 0 && (ballot.blame == Blame::kTarget || ballot.blame == Blame::kUnknown);
+    if (ballot.severity == 0) ballot.why = "probes are lost";
+    if (ballot.blame == Blame::kPath || ballot.blame == Blame::kUnknown) to.doubt = ballot.evidence();
+    if (ballot.severity > 0 && ballot.blame > Blame::kPath) to.abstain.push_back(report->observer);
+  }
+  std::erase_if(ballots, [](const Ballot& each) { return each.severity > 0 && each.blame > Blame::kPath; });
 }
 
-// Returns true if `region` is known to be in health state `as` or better, judging by its own reports and by
-// other regions' probes. Ignores the probes made by the region named in `without`.
-bool HealthVoteCounter::is_known_reachable(std::string_view region, RegionHealthState as,
-                                           std::string_view without) const {
-  const auto own = reports_by_region_.find(region);
-  const bool reports = own != reports_by_region_.end() &&
-                       std::any_of(own->second.begin(), own->second.end(),
-                                   [](const ObserverReport* w) { return w->is_edge && !w->is_late; });
-  if (reports && as == RegionHealthState::kIll) return true;
-  std::size_t yes = 0, no = 0;
-  for (const ProbeResultWithObserver& each : probe_results_from_other_regions(region)) {
-    if (each.report->region != without) ++(each.observation->state <= as ? yes : no);
-  }
-  return yes > 0 && yes >= no;
-}
+HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots,
+                                                     FaultAttribution::Family family) const {
+  Outcome outcome;
+  attribute_failures(ballots, family, outcome);
+  const auto is_failure = [](const Ballot& each) { return each.severity > 0; };
+  outcome.witnesses = static_cast<std::size_t>(std::ranges::count_if(ballots, is_failure));
+  // A probe from inside a region does not cross its uplink, and an observer of unknown location may be
+  // inside.
+  const auto is_outside = [](const Ballot& each) {
+    return each.source.report->is_located && !each.source.is_inside();
+  };
+  prefer_ballots(ballots, [](const Ballot& each) { return !each.source.is_inside(); });
+  if (std::ranges::any_of(ballots, [](const Ballot& each) { return each.source.report->is_edge; }))
+    prefer_ballots(ballots, is_outside);
+  outcome.is_from_inside = std::ranges::none_of(ballots, is_outside);
+  const bool is_decidable = prefer_ballots(ballots, [](const Ballot& each) { return !each.is_weak; });
 
-// Returns true if the observer reaches fewer than half of the other regions that are known to be reachable.
-// `as` is the worst probe result that still counts as reached: kUp (healthy) or kIll (degraded).
-bool HealthVoteCounter::is_observer_isolated(const ObserverReport& observer_report,
-                                             std::string_view target_region, RegionHealthState as) const {
-  std::size_t known = 0, reached = 0;
-  for (const wire::HealthObservation& each : observer_report.observations) {
-    if (each.region == target_region || each.region == observer_report.region) continue;
-    if (!is_known_reachable(each.region, as, observer_report.region)) continue;
-    ++known;
-    if (each.state <= as) ++reached;
-  }
-  return 2 * reached < known;
+  std::map<std::string_view, std::vector<Ballot>> by_location;
+  for (const Ballot& each : ballots) by_location[each.source.report->region].push_back(each);
+  for (auto& [location, cast] : by_location) outcome.votes.push_back(majority_ballot(std::move(cast)));
+  if (!is_decidable) return outcome;
+  Ballot& decision = outcome.decision.emplace(majority_ballot(outcome.votes));
+  // A target that has lost its paths to most locations is at fault, but one path has two ends.
+  if (decision.blame == Blame::kPath && outcome.votes.size() == 1)
+    decision.severity = 0;
+  else if (decision.severity > 0 || !outcome.is_from_inside)
+    outcome.doubt.clear();
+  return outcome;
 }
 
 VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) const {
-  struct Voice {
-    Majority majority;
-    std::optional<bool> sees_outside;
-    bool has_edge = false;
-    Observations heard;
-  };
-  std::map<std::string_view, Voice> voices;
+  std::vector<Ballot> ballots;
+  for (const ProbeResultWithObserver& each : attribution_.observations_of(region))
+    ballots.push_back({each, static_cast<int>(each.observation->state), each.observation->why});
+  Outcome outcome = decide(std::move(ballots), std::nullopt);
   VoteTally count;
-  const bool only_living = has_voter_in_live_region(region);
-  for (const ProbeResultWithObserver& each : probe_results_from_other_regions(region)) {
-    const RegionHealthState observed = each.observation->state;
-    const RegionHealthState as =
-        observed == RegionHealthState::kDead ? RegionHealthState::kIll : RegionHealthState::kUp;
-    const bool is_of_dead = only_living && dead_.contains(each.report->region);
-    if (observed != RegionHealthState::kUp &&
-        (is_of_dead || is_observer_isolated(*each.report, region, as))) {
-      count.abstain.push_back(each.report->observer);
-      continue;
-    }
-    Voice& voice = voices[each.report->region];
-    voice.majority.add(observed);
-    if (each.report->has_external_connectivity)
-      voice.sees_outside = voice.sees_outside.value_or(false) || *each.report->has_external_connectivity;
-    voice.has_edge = voice.has_edge || each.report->is_edge;
-    voice.heard.push_back(each);
+  count.is_inconclusive = !outcome.decision;
+  count.is_conclusive = outcome.votes.size() > 1 || !attribution_.may_object(region);
+  count.is_from_inside = outcome.is_from_inside;
+  if (outcome.decision) count.state = static_cast<RegionHealthState>(outcome.decision->severity);
+  if (count.state != RegionHealthState::kUp) count.witnesses = outcome.witnesses;
+  count.abstain = std::move(outcome.abstain);
+  count.doubt = std::move(outcome.doubt);
+  for (const Ballot& vote : outcome.votes) {
+    const ObserverReport& voter = *vote.source.report;
+    const RegionHealthState state = vote.source.observation->state;
+    count.votes.push_back({voter.region, state, vote.severity > 0 ? vote.evidence() : ""});
+    if (state == RegionHealthState::kDead && count.state != state && voter.is_located &&
+        !dead_.contains(voter.region))
+      count.unreachable_from.push_back(voter.region);
   }
-  Observations counted;
-  for (const auto& [name, voice] : voices)
-    counted.insert(counted.end(), voice.heard.begin(), voice.heard.end());
-  count.addresses = count_address_votes(counted, probe_results_from_same_region(region));
-  Majority all;
-  for (const auto& [name, voice] : voices) {
-    wire::RegionHealthVote& vote = count.votes.emplace_back();
-    vote.region = name;
-    vote.state = voice.majority.state();
-    all.add(vote.state);
-    const auto as_all = std::find_if(
-        voice.heard.begin(), voice.heard.end(),
-        [&](const ProbeResultWithObserver& each) { return each.observation->state == vote.state; });
-    if (vote.state != RegionHealthState::kUp && as_all != voice.heard.end())
-      vote.why = as_all->report->observer + ": " + as_all->observation->why;
-    if (vote.state == RegionHealthState::kDead && !dead_.contains(vote.region))
-      count.unreachable_from.push_back(vote.region);
-  }
-  count.is_inconclusive = voices.empty();
-  count.is_conclusive = voices.size() > 1;
-  count.state = all.state();
-  if (voices.size() == 1 && count.state != RegionHealthState::kUp) {
-    const Voice& voice = voices.begin()->second;
-    adjust_tally_for_single_voter(region, voice.sees_outside.value_or(voice.has_edge), count);
-  }
-  if (count.state == RegionHealthState::kDead) count.unreachable_from.clear();
+  tally_votes_on_addresses(region, count);
   return count;
 }
 
-// Returns the observations that control nodes and name servers make of their own region.
-HealthVoteCounter::Observations HealthVoteCounter::probe_results_from_same_region(
-    std::string_view region) const {
-  Observations statements;
-  const auto own = reports_by_region_.find(region);
-  if (own == reports_by_region_.end()) return statements;
-  for (const ObserverReport* observer_report : own->second) {
-    for (const wire::HealthObservation& each : observer_report->observations) {
-      if (each.region == region) statements.push_back({observer_report, &each});
+void HealthVoteCounter::tally_votes_on_addresses(std::string_view region, VoteTally& count) const {
+  std::vector<ProbeResultWithObserver> voters;
+  std::set<std::pair<std::string, std::string>> targets;  // sites and addresses
+  for (const ProbeResultWithObserver& each : attribution_.observations_of(region)) {
+    const wire::HealthObservation& seen = *each.observation;
+    if (seen.state == RegionHealthState::kDead) continue;
+    count.addresses.emplace();
+    if (!seen.faults) continue;
+    voters.push_back(each);
+    for (const std::string& address : seen.abstains) targets.emplace("", address);
+    for (const wire::AddressFault& fault : *seen.faults) targets.emplace(fault.site, fault.address);
+  }
+  if (!count.addresses) return;
+  std::set<std::string> undecided;
+  for (const auto& [site, address] : targets) {
+    const Outcome outcome = decide(ballots_on_address(voters, site, address), wire::family_index(address));
+    if (count.doubt.empty() && count.state == RegionHealthState::kUp) count.doubt = outcome.doubt;
+    const int severity = outcome.decision ? outcome.decision->severity : 0;
+    if (!outcome.decision || (severity == 0 && outcome.is_from_inside && !count.is_from_inside))
+      undecided.insert(address);
+    if (!outcome.decision || severity == 0) continue;
+    count.witnesses = std::max(count.witnesses, outcome.witnesses);
+    count.addresses->faults.push_back(
+        {address, site, static_cast<wire::AddressFaultState>(severity - 1),
+         std::string(wire::truncate_utf8(outcome.decision->evidence(), kMaxFaultReasonBytes))});
+  }
+  count.addresses->undecided.assign(undecided.begin(), undecided.end());
+}
+
+std::vector<HealthVoteCounter::Ballot> HealthVoteCounter::ballots_on_address(
+    std::span<const ProbeResultWithObserver> voters, const std::string& site, const std::string& address) {
+  std::vector<Ballot> ballots;
+  for (const ProbeResultWithObserver& each : voters) {
+    const wire::HealthObservation& seen = *each.observation;
+    if (!seen.faults || std::ranges::find(seen.abstains, address) != seen.abstains.end()) continue;
+    Ballot& ballot = ballots.emplace_back(Ballot{each});
+    for (const wire::AddressFault& fault : *seen.faults) {
+      if (fault.address == address && fault.site == site)
+        ballot = {each, 1 + static_cast<int>(fault.state), fault.why};
     }
   }
-  return statements;
-}
-
-bool HealthVoteCounter::has_reported_region_dead(std::string_view region, std::string_view other) const {
-  const Observations& observed = probe_results_from_other_regions(other);
-  return std::any_of(observed.begin(), observed.end(), [&](const ProbeResultWithObserver& each) {
-    return each.report->region == region && !each.report->is_late &&
-           each.observation->state == RegionHealthState::kDead;
-  });
-}
-
-// Evaluates the tally when only one other region votes, and it finds `region` unhealthy.
-//
-// - The vote is conclusive only if every observer inside `region` has stopped reporting or also finds
-//   `region`
-//   dead. Otherwise an opposing vote may still arrive.
-// - If the voter and `region` both still report and find each other dead, only the path between them has
-//   failed. `region` then counts as up.
-void HealthVoteCounter::adjust_tally_for_single_voter(std::string_view region, bool sees_outside,
-                                                      VoteTally& count) const {
-  count.is_inconclusive = !sees_outside;
-  const auto own = reports_by_region_.find(region);
-  count.is_conclusive =
-      own == reports_by_region_.end() ||
-      std::all_of(own->second.begin(), own->second.end(), [&](const ObserverReport* observer_report) {
-        return observer_report->is_late || finds_dead(*observer_report, region);
-      });
-  if (count.state == RegionHealthState::kDead && !count.is_conclusive &&
-      has_reported_region_dead(region, count.votes.front().region))
-    count.state = RegionHealthState::kUp;
+  // An older release probes less, so its success does not refute the failure that a newer one finds.
+  const auto is_current = [](const Ballot& each) { return each.source.observation->paths.has_value(); };
+  if (std::ranges::any_of(ballots, [&](const Ballot& each) { return is_current(each) && each.severity > 0; }))
+    std::erase_if(ballots, [&](const Ballot& each) { return !is_current(each) && each.severity == 0; });
+  return ballots;
 }
 
 }  // namespace meridian::control

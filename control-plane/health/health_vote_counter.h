@@ -1,6 +1,5 @@
 #pragma once
 
-#include <map>
 #include <optional>
 #include <set>
 #include <span>
@@ -8,11 +7,17 @@
 #include <string_view>
 #include <vector>
 
-#include "control-plane/health/address_votes.h"
+#include "control-plane/health/fault_attribution.h"
 #include "control-plane/health/observer_report.h"
 #include "lib/wire/verdict.h"
 
 namespace meridian::control {
+
+// The outcome of the vote on the individual addresses of one region.
+struct AddressVoteResult {
+  std::vector<wire::AddressFault> faults;  // sorted by site and address
+  std::vector<std::string> undecided;      // addresses on which the votes decide nothing; sorted
+};
 
 // The tally of the health votes on one region.
 struct VoteTally {
@@ -30,18 +35,19 @@ struct VoteTally {
 
   // Result of the vote on individual addresses; nullopt if no observer reaches the region.
   std::optional<AddressVoteResult> addresses;
+  // True if no voter is known to be outside the region. A success then proves nothing about its uplink.
+  bool is_from_inside = false;
+  std::size_t witnesses = 0;  // the number of observers that see the failure, if there is one
+  // A failed probe that cannot be attributed and that no other vote settles; empty if there is none.
+  std::string doubt = {};
+
+  bool finds_failure() const {
+    return state != wire::RegionHealthState::kUp || (addresses && !addresses->faults.empty());
+  }
 };
 
-// Tallies the observers' probe results into a health state for each region.
-//
-// - Each region has one vote, decided by the majority of its observers.
-// - A region is down if there are at least two votes and a majority says so.
-// - A single vote, as in a two-region fleet, decides only if the voting region's network is assumed to work:
-//   either it has reached something outside the two regions, or it has edges and has not tried (an idle
-//   standby region).
-// - An observer that reaches fewer than half of the other live regions is isolated, and abstains.
-// - A dead region's "ill" (degraded) or "dead" vote counts only if no live region votes. The reason: after a
-//   partition heals, the cut-off region's observers need time to find the others alive.
+// Counts the votes on regions, addresses and sites, all by one rule: a failure counts unless FaultAttribution
+// finds that it may be the observer's, each location has one vote, and the majority decides.
 //
 // This object must not outlive the observer reports passed to it.
 class HealthVoteCounter {
@@ -51,24 +57,22 @@ class HealthVoteCounter {
   // `dead` lists the regions that are dead according to the current verdicts.
   explicit HealthVoteCounter(std::span<const ObserverReport> observer_reports, Regions dead = {});
   VoteTally tally_votes_on_region(std::string_view region) const;
+  const std::vector<ProbeResultWithObserver>& observations_of(std::string_view region) const {
+    return attribution_.observations_of(region);
+  }
 
  private:
-  using Observations = std::vector<ProbeResultWithObserver>;
+  struct Ballot;
+  struct Outcome;
 
-  const Observations& probe_results_from_other_regions(std::string_view region) const;
-  bool has_voter_in_live_region(std::string_view region) const;
-  bool is_known_reachable(std::string_view region, wire::RegionHealthState as,
-                          std::string_view without) const;
-  bool is_observer_isolated(const ObserverReport& observer_report, std::string_view target_region,
-                            wire::RegionHealthState as) const;
-  Observations probe_results_from_same_region(std::string_view region) const;
-  bool has_reported_region_dead(std::string_view region, std::string_view other) const;
-  void adjust_tally_for_single_voter(std::string_view region, bool sees_outside, VoteTally& count) const;
+  Outcome decide(std::vector<Ballot> ballots, FaultAttribution::Family family) const;
+  void attribute_failures(std::vector<Ballot>& ballots, FaultAttribution::Family family, Outcome& to) const;
+  void tally_votes_on_addresses(std::string_view region, VoteTally& count) const;
+  static std::vector<Ballot> ballots_on_address(std::span<const ProbeResultWithObserver> voters,
+                                                const std::string& site, const std::string& address);
 
   const Regions dead_;
-  std::map<std::string, Observations, std::less<>> observations_by_target_;
-  // Observer reports, keyed by the observer's region.
-  std::map<std::string, std::vector<const ObserverReport*>, std::less<>> reports_by_region_;
+  const FaultAttribution attribution_;
 };
 
 }  // namespace meridian::control

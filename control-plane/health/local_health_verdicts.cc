@@ -84,18 +84,39 @@ void LocalHealthVerdicts::apply_leader_verdicts(std::span<const wire::RegionHeal
   }
 }
 
+VoteTally LocalHealthVerdicts::tally(const HealthVoteCounter& poll, const std::string& region) {
+  VoteTally count = reduce_to_dead_or_alive(poll.tally_votes_on_region(region));
+  if (count.witnesses > 1) corroborated_.insert(region);
+  const auto known = known_.find(region);
+  const bool has_verdict = known != known_.end() && !known->second.is_overruled &&
+                           (!known->second.verdict.is_healthy() || !known->second.verdict.faults.empty());
+  bool has_unlocated = false;
+  if (!has_verdict) seen_inside_[region] = false;
+  for (const auto& [report, seen] : poll.observations_of(region)) {
+    has_unlocated = has_unlocated || !report->is_located;
+    const bool fails = seen->state != RegionHealthState::kUp || (seen->faults && !seen->faults->empty());
+    if (fails && (!report->is_located || report->region == region)) seen_inside_[region] = true;
+  }
+  const auto seen = seen_inside_.find(region);
+  const bool has_seen = seen == seen_inside_.end() ? has_unlocated : seen->second;
+  // Observers that never saw a failure cannot see its end.
+  if (has_verdict && count.is_from_inside && !has_seen) return {};
+  return count;
+}
+
 bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> observer_reports,
                                       std::span<const std::string> regions, std::int64_t now_ms) {
   const std::set<std::string, std::less<>> names(regions.begin(), regions.end());
   hysteresis_.erase_regions_not_in(names);
   bool has_changed = std::erase_if(known_, [&](const auto& each) { return !names.contains(each.first); }) > 0;
+  corroborated_.clear();
   HealthVoteCounter::Regions dead;
   for (const auto& [region, known] : known_) {
     if (known.verdict.state == RegionHealthState::kDead && !known.is_overruled) dead.insert(region);
   }
   const HealthVoteCounter poll(observer_reports, std::move(dead));
   for (const std::string& region : names) {
-    const VoteTally count = reduce_to_dead_or_alive(poll.tally_votes_on_region(region));
+    const VoteTally count = tally(poll, region);
     const auto known = known_.find(region);
     const bool is_known = known != known_.end();
     if (is_known && known->second.has_votes == count.is_inconclusive) {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -46,6 +47,8 @@ class LocalHealthVerdicts {
   // can declare a region alive again.
   std::vector<wire::RegionHealthVerdict> merge_with_leader_verdicts(
       std::span<const wire::RegionHealthVerdict> leaders, bool is_leader_reachable) const;
+  // Returns true if more than one observer saw a failure of the region in the last count.
+  bool is_corroborated(const std::string& region) const { return corroborated_.contains(region); }
 
  private:
   static constexpr std::int64_t kLongAgoMs = -HealthHysteresis::kRelapseMs;
@@ -60,11 +63,15 @@ class LocalHealthVerdicts {
     // all its addresses.
     std::optional<std::vector<std::string>> undecided = {};
   };
+  VoteTally tally(const HealthVoteCounter& poll, const std::string& region);
   void import_faults(const wire::RegionHealthVerdict& verdict);
   static void drop_unconfirmed_faults(std::span<const wire::RegionHealthVerdict> leaders,
                                       RegionRecord& known);
 
   HealthHysteresis hysteresis_;
+  std::set<std::string> corroborated_;
+  // Whether an observer that may be inside a region has seen it fail since it last had no verdict.
+  std::map<std::string, bool> seen_inside_;
   std::map<std::string, RegionRecord, std::less<>> known_;
 };
 

@@ -19,6 +19,22 @@ std::optional<ObserverReport> make_observer_report(std::string observer, std::st
   report.has_external_connectivity = health_view.nodes > 1 ? std::optional(true) : health_view.reaches_origin;
   report.is_late = age_ms > again_ms + kGraceMs;
   report.observations = health_view.regions;
+  if (health_view.network) report.connectivity = health_view.network->connectivity;
+  report.reaches_control_nodes = health_view.nodes > 1;
+  return report;
+}
+
+std::optional<ObserverReport> make_node_report(std::string observer, std::string region,
+                                               const wire::ObserverHealthReport& health_view,
+                                               std::int64_t age_ms) {
+  auto report = make_observer_report(std::move(observer), std::move(region), health_view, age_ms);
+  if (!report) return report;
+  report->is_edge = report->reaches_control_nodes = false;
+  // A name server without `observe.region` gives its name as its region.
+  if (report->region != report->observer) return report;
+  const auto location = health_view.network ? health_view.network->location : std::nullopt;
+  report->is_located = location.has_value();
+  if (location && !location->empty()) report->region = *location;
   return report;
 }
 

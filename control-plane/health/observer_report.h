@@ -21,6 +21,18 @@ struct ObserverReport {
   // True for an edge, whose reports prove that its region is alive. A control node or name server may outlive
   // the edges of its region.
   bool is_edge = true;
+  // The observer's measurement of its own network; nullopt from an older release.
+  std::optional<wire::ByFamily<wire::Connectivity>> connectivity = {};
+  bool is_located = true;              // false for a name server that may be inside any region
+  bool reaches_control_nodes = false;  // true for an edge that reaches more than one
+};
+
+// A probe result for one region, together with the observer that reported it.
+struct ProbeResultWithObserver {
+  const ObserverReport* report;
+  const wire::HealthObservation* observation;
+
+  bool is_inside() const { return report->region == observation->region; }
 };
 
 // Builds an observer report from probe results received `age_ms` ago. Returns nullopt if they are too old to
@@ -28,5 +40,9 @@ struct ObserverReport {
 std::optional<ObserverReport> make_observer_report(std::string observer, std::string region,
                                                    const wire::ObserverHealthReport& health_view,
                                                    std::int64_t age_ms);
+// Does the same for a control node or name server.
+std::optional<ObserverReport> make_node_report(std::string observer, std::string region,
+                                               const wire::ObserverHealthReport& health_view,
+                                               std::int64_t age_ms);
 
 }  // namespace meridian::control

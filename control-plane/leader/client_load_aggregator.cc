@@ -44,6 +44,21 @@ void ClientLoadAggregator::on_report(const std::string& edge) {
   if (!is_new) load_.add_traffic(record->region, fresh);
 }
 
+steering::BriefOutageTracker::Edges ClientLoadAggregator::edges_of(const std::string& region) const {
+  constexpr std::int64_t kMaxUptimeMs = 15'000;
+  using enum steering::BriefOutageTracker::Edges;
+  bool has_joined = false;
+  for (const auto& [name, edge] : log_.state()->membership().edges()) {
+    if (edge.region != region || !edge.has_joined()) continue;
+    has_joined = true;
+    const EdgeReports::EdgeStatus* const known = reports_.find(name);
+    if (known != nullptr && known->report.sent_ms > 0 &&
+        known->report.sent_ms - known->report.started_ms < kMaxUptimeMs)
+      return kJustStarted;
+  }
+  return has_joined ? kOther : kNone;
+}
+
 void ClientLoadAggregator::update_load_averages() {
   timer_.arm(kUpdateIntervalMs);
   // Drop the baselines of removed and unreachable edges, or a returning edge would add hours of traffic at

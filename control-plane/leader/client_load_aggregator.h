@@ -7,6 +7,7 @@
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/cluster/edge_reports.h"
 #include "control-plane/leader/leader_election.h"
+#include "control-plane/steering/brief_outage.h"
 #include "control-plane/steering/client_load.h"
 
 namespace meridian::control {
@@ -29,6 +30,8 @@ class ClientLoadAggregator final : private EdgeReportObserver {
   const steering::ClientLoad& measured_client_load() const { return load_; }
   // Returns a counter that increases whenever measured_client_load() is updated.
   std::uint64_t update_count() const { return update_count_; }
+  // Returns whether the region has joined edges, and whether one has started within the last seconds.
+  steering::BriefOutageTracker::Edges edges_of(const std::string& region) const;
 
  private:
   struct EdgeCounters {

@@ -15,6 +15,9 @@ namespace {
 // reports only from that region, which wrongly show all other regions as dead.
 constexpr std::int64_t kCutOffMs = 3000;
 
+// Time for the other edges of a new fleet to follow the first, before their regions are dead.
+constexpr std::int64_t kFirstJoinsMs = 5000;
+
 // Maps each region with joined edges to whether any of them is serving (not draining).
 using JoinedRegions = std::map<std::string, bool, std::less<>>;
 
@@ -41,6 +44,32 @@ HealthVoteCounter::Regions dead_regions(const RegionVerdicts& verdicts) {
     if (kept.verdict.state == wire::RegionHealthState::kDead) dead.insert(region);
   }
   return dead;
+}
+
+// Returns the part of a tally that may change the region's verdict, given the verdicts on the other regions.
+VoteTally actionable_votes(VoteTally count, const std::string& region, const JoinedRegions& regions,
+                           const HealthVoteCounter::Regions& dead) {
+  const bool is_last = std::ranges::all_of(
+      regions, [&](const auto& each) { return each.first == region || dead.contains(each.first); });
+  // The clients of the last region have nowhere to go, and would be the cause of its illness.
+  if (is_last && count.state == wire::RegionHealthState::kIll && !dead.contains(region))
+    count.is_inconclusive = true;
+  // The edges of another region will vote again, for example after their restart or this node's.
+  if (!is_last && count.is_from_inside && count.state == wire::RegionHealthState::kUp) {
+    count.is_inconclusive = true;
+    if (!count.finds_failure()) count.addresses.reset();
+  }
+  return count;
+}
+
+// A region without joined edges needs evidence that something else serves at its addresses.
+VoteTally presume_dead_without_votes(VoteTally count, const std::string& region) {
+  if (!count.votes.empty()) return count;
+  count.is_inconclusive = false;
+  count.is_conclusive = true;
+  count.state = wire::RegionHealthState::kDead;
+  count.votes = {{region, count.state, "control plane: no edge has joined the region"}};
+  return count;
 }
 
 }  // namespace
@@ -84,9 +113,38 @@ void HealthController::on_probe_update() {
   if (rules_ && !soon_.is_armed()) soon_.arm(kSoonMs);
 }
 
+void HealthController::record_name_server_report(wire::NameServerHealthReport report) {
+  constexpr std::int64_t kKeepMs = 10'000;
+  constexpr std::size_t kMaxNameServers = 256;
+  const std::int64_t now_ms = loop_.clock().mono_ms();
+  std::erase_if(name_servers_, [&](const auto& each) { return now_ms - each.second.received_ms > kKeepMs; });
+  if (name_servers_.size() >= kMaxNameServers && !name_servers_.contains(report.observer)) return;
+  NameServerVotes& known = name_servers_[report.observer];
+  if (known.report != report) on_probe_update();
+  known = {std::move(report), now_ms};
+}
+
+std::vector<std::string> HealthController::regions_without_edges() const {
+  const JoinedRegions joined = joined_regions(log_.state()->membership());
+  if (!rules_ || joined.empty() ||
+      (without_edges_ms_ && loop_.clock().mono_ms() - *without_edges_ms_ < kFirstJoinsMs))
+    return {};
+  std::vector<std::string> regions = listed_;
+  std::erase_if(regions, [&](const std::string& each) { return joined.contains(each); });
+  return regions;
+}
+
 std::vector<ObserverReport> HealthController::collect_observer_reports() const {
   std::vector<ObserverReport> observer_reports = nodes_ ? nodes_() : std::vector<ObserverReport>();
   const std::int64_t now_ms = loop_.clock().mono_ms();
+  for (const auto& [name, known] : name_servers_) {
+    // A name server may also be this node's neighbour.
+    if (std::ranges::find(observer_reports, name, &ObserverReport::observer) != observer_reports.end())
+      continue;
+    if (auto report =
+            make_node_report(name, known.report.region, known.report.view, now_ms - known.received_ms))
+      observer_reports.push_back(*std::move(report));
+  }
   const Membership& members = log_.state()->membership();
   const JoinedRegions joined = joined_regions(members);
   for (const auto& [name, record] : members.edges()) {
@@ -102,11 +160,13 @@ std::vector<ObserverReport> HealthController::collect_observer_reports() const {
 
 std::vector<RegionHealth> HealthController::health_by_region() const {
   std::map<std::string, RegionHealth> regions;
+  for (const std::string& region : regions_without_edges()) regions[region].is_judged = true;
   const std::int64_t now_ms = loop_.clock().mono_ms();
   for (const auto& [name, record] : log_.state()->membership().edges()) {
     if (record.region.empty()) continue;
     RegionHealth& region = regions[record.region];
     region.has_joined = region.has_joined || record.has_joined();
+    region.is_judged = region.is_judged || record.has_joined();
     if (!record.has_joined() || record.draining) continue;
     ++region.edges;
     const EdgeReports::EdgeStatus* const known = reports_.find(name);
@@ -133,10 +193,14 @@ void HealthController::recount_health_votes() {
   const bool may_write =
       leadership_.is_leader() && log_.is_up_to_date() && state.leader_epoch() == leadership_.epoch();
   const std::vector<ObserverReport> observer_reports = this->collect_observer_reports();
-  const HealthVoteCounter poll(observer_reports, dead_regions(state.region_health_verdicts()));
-  const JoinedRegions regions = joined_regions(state.membership());
-  hysteresis_.erase_regions_not_in(regions);
+  const HealthVoteCounter::Regions dead = dead_regions(state.region_health_verdicts());
+  const HealthVoteCounter poll(observer_reports, dead);
   const std::int64_t now_ms = loop_.clock().mono_ms();
+  const JoinedRegions joined = joined_regions(state.membership());
+  if (joined.empty()) without_edges_ms_ = now_ms;
+  JoinedRegions regions = joined;
+  for (const std::string& region : regions_without_edges()) regions.emplace(region, false);
+  hysteresis_.erase_regions_not_in(regions);
   if (log_.is_up_to_date()) {
     if (current_ms_ != 0 && now_ms - current_ms_ > kCutOffMs) hysteresis_.restart_warmup();
     current_ms_ = now_ms;
@@ -144,8 +208,11 @@ void HealthController::recount_health_votes() {
   for (const auto& [region, serves] : regions) {
     const VerdictRecord* const kept = state.region_health_verdicts().find(region);
     const std::int64_t age_ms = kept == nullptr ? 0 : loop_.clock().wall_ms() - kept->since_ms;
+    VoteTally count = actionable_votes(poll.tally_votes_on_region(region), region, joined, dead);
+    if (!joined.contains(region)) count = presume_dead_without_votes(std::move(count), region);
     const auto verdict = hysteresis_.verdict_if_changed(region, kept == nullptr ? nullptr : &kept->verdict,
-                                                        age_ms, poll.tally_votes_on_region(region), now_ms);
+                                                        age_ms, count, now_ms);
+    if (!joined.contains(region)) hysteresis_.mark_as_new(region);
     if (verdict && may_write && !appending_.contains(region)) append_verdict(*verdict);
   }
 }

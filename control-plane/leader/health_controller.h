@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -15,6 +16,7 @@
 #include "control-plane/health/health_vote_counter.h"
 #include "control-plane/leader/leader_election.h"
 #include "lib/health/probe_state.h"
+#include "lib/wire/name_server_report.h"
 
 namespace meridian::control {
 
@@ -22,6 +24,7 @@ namespace meridian::control {
 struct RegionHealth {
   std::string name;
   bool has_joined = false;          // at least one edge has joined, even if it is draining
+  bool is_judged = false;           // an edge has joined, or DNS may send clients to the region
   std::size_t edges = 0;            // number of edges that have joined and are not draining
   std::size_t reporting_edges = 0;  // number of serving edges that have reported recently
 
@@ -51,13 +54,17 @@ class HealthController final : private EdgeReportObserver {
   void set_non_edge_report_source(std::function<std::vector<ObserverReport>()> nodes) {
     nodes_ = std::move(nodes);
   }
+  // Records the probe results in the heartbeat of a name server that is entitled to vote.
+  void record_name_server_report(wire::NameServerHealthReport report);
+  // Sets the regions to which DNS may send clients. They get verdicts even if no edge has joined them.
+  void set_listed_regions(std::vector<std::string> regions) { listed_ = std::move(regions); }
   // Schedules a recount. Call when a control node or name server has new probe results.
   void on_probe_update();
   // Sets the health rules from the fleet configuration. nullopt disables health checking and the writing of
   // verdicts.
   void set_rules(const std::optional<health::HealthCheckRules>& rules);
   bool is_enabled() const { return rules_.has_value(); }
-  // Returns the health of every region that has edges, sorted by name.
+  // Returns the health of every region that has edges or is listed, sorted by name.
   std::vector<RegionHealth> health_by_region() const;
   // Returns how many verdicts this node has written as leader, indexed by wire::RegionHealthState.
   const std::array<std::uint64_t, 3>& verdicts_written() const { return verdicts_written_; }
@@ -66,6 +73,7 @@ class HealthController final : private EdgeReportObserver {
   void on_report(const std::string& edge) override;
   std::vector<ObserverReport> collect_observer_reports() const;
   void recount_health_votes();
+  std::vector<std::string> regions_without_edges() const;
   void append_verdict(const wire::RegionHealthVerdict& verdict);
 
   EventLoop& loop_;
@@ -74,6 +82,13 @@ class HealthController final : private EdgeReportObserver {
   EdgeReports& reports_;
   std::function<std::vector<ObserverReport>()> nodes_;
   std::optional<health::HealthCheckRules> rules_;
+  struct NameServerVotes {
+    wire::NameServerHealthReport report;
+    std::int64_t received_ms = 0;
+  };
+  std::map<std::string, NameServerVotes> name_servers_;  // by observer
+  std::vector<std::string> listed_;
+  std::optional<std::int64_t> without_edges_ms_;  // last time at which the whole fleet had no edge
   HealthHysteresis hysteresis_;
   std::int64_t current_ms_ = 0;      // last time that this node's log was up to date
   std::set<std::string> appending_;  // regions with a verdict append in flight

@@ -9,6 +9,7 @@
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/leader/client_load_aggregator.h"
 #include "control-plane/leader/leader_election.h"
+#include "control-plane/steering/brief_outage.h"
 #include "control-plane/steering/snapshot.h"
 #include "lib/net/loop/blocking_thread.h"
 #include "lib/steering/map.h"
@@ -87,6 +88,7 @@ class SteeringMapController final : private LogObserver {
   BlockingThread* const thread_;
   FleetInputs fleet_;
   CachedLogMap logged_;
+  steering::BriefOutageTracker brief_outages_;
   SharedMap map_;  // the last computed map; nullptr if this node was not the leader
 
   // `load_.update_count()` at the last check, to detect new traffic measurements.

@@ -20,6 +20,7 @@ struct HealthProbeSettings {
   std::vector<std::string> origins;  // URLs of a sample of the origins
   std::map<std::string, std::vector<std::string>> region_host_names = {};
   std::shared_ptr<const std::vector<health::SiteProbeSettings>> sites = {};
+  std::vector<std::string> listed_regions = {};  // the regions that have `addresses`
 };
 // Extracts the probe settings. Returns nullopt if the fleet configuration has no `health`.
 std::optional<HealthProbeSettings> extract_health_probe_settings(const config::FleetConfig& fleet);

@@ -20,9 +20,9 @@ Result<probe::GossipMessageCipher> load_message_cipher(const std::string& file) 
 
 Result<std::unique_ptr<probe::GossipingHealthObserver>> create_node_observer(
     std::string program, const config::ObserveConfig& config, const std::string& secret_file,
-    bool trusts_regions, probe::GossipingHealthObserver::Dependencies parts) {
+    probe::GossipingHealthObserver::Dependencies parts) {
   probe::GossipingHealthObserver::Options options{
-      std::move(program), {config::observer_name(config), config.region}, {}, trusts_regions};
+      std::move(program), {config::observer_name(config), config.region}, {}};
   if (!config.neighbours.empty()) {
     Result<probe::GossipMessageCipher> seal = load_message_cipher(secret_file);
     if (!seal) return Failure(seal.error());
@@ -35,10 +35,8 @@ Result<std::unique_ptr<probe::GossipingHealthObserver>> create_node_observer(
 std::vector<ObserverReport> collect_node_observer_reports(probe::GossipingHealthObserver& observer) {
   std::vector<ObserverReport> reports;
   for (const probe::GossipingHealthObserver::NodeReport& voice : observer.collect_health_reports()) {
-    auto report = make_observer_report(voice.member.name, voice.member.region, voice.view, voice.age_ms);
-    if (!report) continue;
-    report->is_edge = false;
-    reports.push_back(*std::move(report));
+    auto report = make_node_report(voice.member.name, voice.member.region, voice.view, voice.age_ms);
+    if (report) reports.push_back(*std::move(report));
   }
   return reports;
 }

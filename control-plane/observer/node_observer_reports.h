@@ -12,11 +12,10 @@
 namespace meridian::control {
 
 // Creates the health observer of a node. `program` is the program's name. `secret_file` holds the secret
-// shared with the neighbours, if any are configured. For `trusts_regions`, see
-// GossipingHealthObserver::Options.
+// shared with the neighbours, if any are configured.
 [[nodiscard]] Result<std::unique_ptr<probe::GossipingHealthObserver>> create_node_observer(
     std::string program, const config::ObserveConfig& config, const std::string& secret_file,
-    bool trusts_regions, probe::GossipingHealthObserver::Dependencies parts);
+    probe::GossipingHealthObserver::Dependencies parts);
 
 // Returns this node's own probe results, followed by those of the neighbours that have reported recently.
 std::vector<ObserverReport> collect_node_observer_reports(probe::GossipingHealthObserver& observer);

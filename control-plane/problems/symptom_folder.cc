@@ -83,6 +83,8 @@ class FoldingPass {
       cause.add_detail(std::to_string(symptom.edges) + " of its " + std::to_string(symptom.total_edges) +
                        " edges have stopped reporting.");
     }
+    if (symptom.is(wire::ProblemKind::kRegionIll))
+      cause.add_detail("The observers find region " + symptom.subject + " ill.");
     if (symptom.is(wire::ProblemKind::kRolloutHalted)) cause.add_detail("The roll-out is halted.");
     const bool has_rate = symptom.is(wire::ProblemKind::kSiteErrors)
                               ? cause.only_site() == symptom.subject

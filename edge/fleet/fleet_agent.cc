@@ -36,12 +36,24 @@ probe::ObserverThread::Dependencies FleetAgent::make_probe_thread_dependencies(
           .self = edge_name(config),
           .lost_requests =
               [&counters = deps.counters] { return failed_cross_region_requests(counters.all_counters()); },
-          .changed = [this] { control_->schedule_status_report(); },
+          .changed =
+              [this, &status = deps.probe_status] {
+                status.set_isolated(observer_.is_isolated());
+                control_->schedule_status_report();
+              },
           .logger = deps.logger,
           .on_results =
               [this, partition = PartitionDetector()](
                   const std::vector<probe::RegionHealthObserver::RegionStatus>& seen) mutable {
                 if (partition.check_partition_ended(seen)) lost_regions_.mark_region_health_outdated();
+              },
+          .client_traffic =
+              [&counters = deps.counters] {
+                wire::EdgeStatusReport report;
+                add_request_totals(counters.all_counters(), report);
+                health::ClientTraffic traffic = counters.client_loss().totals();
+                traffic.requests = report.requests;
+                return traffic;
               }};
 }
 

@@ -16,6 +16,7 @@
 #include "edge/peers/peer_table.h"
 #include "edge/peers/region_outage_tracker.h"
 #include "edge/sites/site_metric_series.h"
+#include "edge/worker/health_probe_status.h"
 #include "edge/worker/live_query_dispatcher.h"
 #include "lib/base/logger.h"
 #include "lib/probe/observer_thread.h"
@@ -32,6 +33,7 @@ class FleetAgent {
     FleetSubscriptions& subscriptions;
     RegionOutageTracker& lost_regions;
     LiveQueryDispatcher& live_queries;
+    HealthProbeStatus& probe_status;
     std::shared_ptr<PeerCredentials> credentials;  // nullptr unless the edge joins a cluster
 
     // These members supply the data for the status reports to the control plane. They are read on the control

@@ -1,6 +1,7 @@
 #include "edge/health/observer_settings.h"
 
 #include "config/derived/health_rules.h"
+#include "config/derived/reference_origins.h"
 #include "config/fleet/origin_addresses.h"
 
 namespace meridian::edge {
@@ -8,8 +9,11 @@ namespace meridian::edge {
 std::optional<probe::ObserverThread::Settings> make_region_probe_settings(const config::EdgeConfig& config) {
   if (!config.health) return std::nullopt;
   return probe::ObserverThread::Settings{config::to_health_check_rules(*config.health),
-                                         config::origin_address_rules(config), config.region_addresses,
-                                         config.region_host_names, config.probed_sites};
+                                         config::origin_address_rules(config),
+                                         config.region_addresses,
+                                         config.region_host_names,
+                                         config.probed_sites,
+                                         config::reference_origins(config.sites)};
 }
 
 void report_probe_metrics(const std::vector<probe::RegionHealthObserver::RegionStatus>& seen,

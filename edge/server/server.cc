@@ -111,6 +111,7 @@ Result<void> Server::join_fleet(bool is_upgrade) {
                                                         .subscriptions = *subscriptions_,
                                                         .lost_regions = sites_.region_outages(),
                                                         .live_queries = live_queries_,
+                                                        .probe_status = probe_status_,
                                                         .credentials = sites_.credentials(),
                                                         .counters = *counters_,
                                                         .site_series = sites_.metric_series(),

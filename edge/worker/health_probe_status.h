@@ -15,6 +15,7 @@ class HealthProbeStatus {
 
   // Sets whether an operator is draining this edge.
   void set_draining(bool is_draining) { is_draining_.store(is_draining, std::memory_order_relaxed); }
+  void set_isolated(bool is_isolated) { is_isolated_.store(is_isolated, std::memory_order_relaxed); }
   // These two ask the observers to compare a site or a host with other addresses.
   void report_failed_check(std::uint64_t host_hash, std::int64_t now_ms) {
     failing_.report_failure(host_hash, now_ms);
@@ -26,13 +27,15 @@ class HealthProbeStatus {
   wire::EdgeHealthHeader current_edge_health(std::int64_t now_ms) {
     return {.is_draining = is_draining_.load(std::memory_order_relaxed),
             .failing_sites = failing_.failing_site_host_hashes(now_ms),
-            .uncertified_host = now_ms < uncertified_until_ms_ ? uncertified_host_.load() : 0};
+            .uncertified_host = now_ms < uncertified_until_ms_ ? uncertified_host_.load() : 0,
+            .is_isolated = is_isolated_.load(std::memory_order_relaxed)};
   }
 
  private:
   std::atomic<bool> is_draining_{false};
   std::atomic<std::uint64_t> uncertified_host_{0};
   std::atomic<std::int64_t> uncertified_until_ms_{0};
+  std::atomic<bool> is_isolated_{false};
   FailingSiteDetector failing_;
 };
 

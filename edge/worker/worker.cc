@@ -52,6 +52,7 @@ void Worker::destroy_connections() {
   tunnels_.clear();
   proxied_.clear();
   reserved_.clear();
+  client_loss_.reset();
   connections_.clear();
   http3_.clear();
   check_responder_.clear();
@@ -204,12 +205,14 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
                                                      owner, requests_, new_connections_, loop_.now_us())
                                                : nullptr;
   http::ServerConnectionOwner& host = tracker ? *tracker : owner;
+  const Stream& accepted = *stream;
   auto server = offers_http2
                     ? http::h2::negotiate_http_version(
                           loop_, std::move(stream), limits,
                           to_stream_limits(context_.current_site_view()->table->config()), host,
                           [this](auto& old, auto chosen) { replace_connection(old, std::move(chosen)); })
                     : http::ServerConnection::create(loop_, std::move(stream), limits, host);
+  if (client_loss_ && !is_proxied && !is_reserved) client_loss_->on_accepted(*server, accepted);
   const std::uint64_t reserved_id = is_reserved ? reserved_.add(*server) : 0;
   add_connection({std::move(tracker), std::move(server),
                   is_tls ? stats::Transport::kTls : stats::Transport::kPlain, reserved_id,
@@ -244,6 +247,7 @@ void Worker::drain_connections_of(const http::h3::H3Server& server) {
 void Worker::replace_connection(http::ServerConnection& old, std::unique_ptr<http::ServerConnection> chosen) {
   auto entry = connections_.extract(&old);
   CHECK(!entry.empty());
+  if (client_loss_) client_loss_->on_replaced(old, *chosen);
   entry.key() = chosen.get();
   if (entry.mapped().reserved_id != 0) reserved_.replace(entry.mapped().reserved_id, *chosen);
   entry.mapped().server = std::move(chosen);
@@ -257,6 +261,7 @@ WorkerConnection Worker::detach_connection(http::ServerConnection& connection) {
   counters_.adjust_gauge(stats::kConnections, -1, found->second.transport);
   open_connections_.fetch_sub(1, std::memory_order_relaxed);
   counters_.add_n(stats::kBytesIn, connection.collect_received_byte_count());
+  if (client_loss_) client_loss_->on_closed(connection);
   WorkerConnection detached;
   detached.tracker = std::move(found->second.tracker);
   detached.server = std::move(found->second.server);
@@ -377,6 +382,7 @@ void Worker::on_request(http::Exchange& exchange) {
   if (context_.current_site_view()->peers && try_handle_rate_limit_sync(exchange)) return;
   if (is_health_url(exchange.request())) return answer_health_check(exchange);
   if (!probe::is_health_probe(exchange.request())) return requests_.begin_request(exchange);
+  if (client_loss_) client_loss_->on_probe(exchange.peer_address());
   probe_responder_.respond(exchange, context_, probe_status_);
   counters_.add(stats::kObserverAnswers);
 }

@@ -21,6 +21,7 @@
 #include "edge/request/request_pool.h"
 #include "edge/request/tunnel/open_tunnels.h"
 #include "edge/telemetry/tracer.h"
+#include "edge/worker/client_loss_sampler.h"
 #include "edge/worker/connection_balancer.h"
 #include "edge/worker/connection_evictor.h"
 #include "edge/worker/health_probe_status.h"
@@ -70,6 +71,7 @@ class Worker final : public http::ServerConnectionOwner,
   // Sets the counters of traffic by client location. Call before the worker runs.
   void attach_dependency(ClientTrafficSampler& traffic);
   void attach_dependency(RequestedHostSampler& hosts) { requests_.set_host_sampler(hosts); }
+  void attach_dependency(ClientLossTotals& totals) { client_loss_.emplace(loop_, totals); }
   // Sets the status reported to health probes. Call before the worker runs.
   void attach_dependency(HealthProbeStatus& status) { probe_status_ = &status; }
   // Shares new connections with the other workers, as number `index`. Call before listen().
@@ -182,6 +184,7 @@ class Worker final : public http::ServerConnectionOwner,
   HealthProbeStatus* probe_status_ = nullptr;
   RejectionLogger* rejections_ = nullptr;
   ClientTrafficSampler* traffic_ = nullptr;
+  std::optional<ClientLossSampler> client_loss_;
   std::string bad_request_page_;
   const FleetHealthTracker* const fleet_health_;
   bool is_stopping_ = false;  // true if the process is shutting down without a successor

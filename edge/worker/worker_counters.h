@@ -9,6 +9,7 @@
 
 #include "edge/sites/client_traffic_sampler.h"
 #include "edge/sites/requested_host_sampler.h"
+#include "edge/worker/client_loss_sampler.h"
 #include "lib/stats/registry.h"
 
 namespace meridian::edge {
@@ -42,8 +43,11 @@ class WorkerCounters {
     return {counters_.data(), counters_.size()};
   }
   const std::deque<ClientTrafficSampler>& traffic_samplers() const { return traffic_samplers_; }
+  ClientLossTotals& client_loss() { return client_loss_; }
+  const ClientLossTotals& client_loss() const { return client_loss_; }
 
  private:
+  ClientLossTotals client_loss_;
   std::vector<stats::ThreadCounters*> counters_;
   std::deque<ClientTrafficSampler> traffic_samplers_;
   mutable std::vector<RequestedHostSampler> host_samplers_;

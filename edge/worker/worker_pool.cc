@@ -35,6 +35,7 @@ Result<std::unique_ptr<WorkerPool>> WorkerPool::create(EventLoop& main_loop, con
     thread.worker->attach_dependency(parts.probe_status);
     thread.worker->attach_dependency(parts.rates, parts.overload);
     if (parts.tracing != nullptr) thread.worker->attach_dependency(*parts.tracing);
+    thread.worker->attach_dependency(parts.counters.client_loss());
     thread.worker->attach_dependency(parts.counters.traffic_sampler_for_worker(i));
     if (parts.shared.control != nullptr)
       thread.worker->attach_dependency(parts.counters.host_sampler_for_worker(i));

@@ -11,7 +11,6 @@ using wire::AddressFaultState;
 using wire::RegionHealthState;
 
 struct FamilyEvidence {
-  bool exists = false;
   bool has_answered = false;  // true if an address of this family has responded since startup
   bool answers = false;
 };
@@ -20,7 +19,6 @@ FamilyEvidence collect_family_evidence(const RegionProbeResults& readings, Addre
   FamilyEvidence evidence;
   for (const AddressProbeResults& address : readings.addresses) {
     if (host_address_family(address.host) != family) continue;
-    evidence.exists = true;
     evidence.has_answered = evidence.has_answered || address.probes->has_ever_succeeded();
     evidence.answers = evidence.answers || address.probes->was_last_probe_answered();
   }
@@ -30,7 +28,6 @@ FamilyEvidence collect_family_evidence(const RegionProbeResults& readings, Addre
 bool is_unusable(std::span<const RegionProbeResults> regions, AddressFamily family,
                  AddressFamily other_family) {
   bool has_answered = false, other_has_answered = false;
-  std::size_t silent_regions = 0;
   for (const RegionProbeResults& region : regions) {
     const FamilyEvidence evidence = collect_family_evidence(region, family),
                          other = collect_family_evidence(region, other_family);
@@ -40,9 +37,16 @@ bool is_unusable(std::span<const RegionProbeResults> regions, AddressFamily fami
     if (region.is_own && regions.size() > 1) continue;
     if (evidence.answers) return false;
     has_answered = has_answered || evidence.has_answered;
-    if (evidence.exists && other.answers) ++silent_regions;
   }
-  return other_has_answered && (!has_answered || silent_regions >= 2);
+  return other_has_answered && !has_answered;
+}
+
+// A path is not steady while its past losses keep the port from being up.
+wire::PathState path_state_of(const ProbeState& probes) {
+  const wire::PathState state = probes.path().state();
+  const bool is_down = probes.state() != RegionHealthState::kUp || probes.has_just_recovered();
+  const bool is_lingering = is_down && probes.was_last_probe_successful() && probes.path().losses() > 0;
+  return state == wire::PathState::kSteady && is_lingering ? wire::PathState::kLossy : state;
 }
 
 AddressFamily unproven_family(const RegionProbeResults& readings) {
@@ -109,8 +113,16 @@ void list_faults(const HostStates& hosts, wire::HealthObservation& to) {
     const bool has_closed_port = host.is_improving && host.worst_port != nullptr &&
                                  !host.worst_port->has_ever_succeeded() &&
                                  host.worst_port->state() > to.state;
-    if (!host.is_known() || !(has_reference || has_closed_port) ||
-        (*host.state > to.state && host.is_improving)) {
+    // An ill region loses its clients gradually, which suits overload. Clients that get no answer cannot
+    // wait.
+    const bool loses_probes = to.state == RegionHealthState::kIll && host.worst_port != nullptr &&
+                              host.worst_port->state() != RegionHealthState::kUp &&
+                              host.worst_port->path().state() >= wire::PathState::kLossy &&
+                              !host.worst_port->is_consistently_responding() && !has_reference;
+    if (loses_probes) {
+      to.faults->push_back({address, "", AddressFaultState::kFailing, host.worst_port->failure_reason()});
+    } else if (!host.is_known() || !(has_reference || has_closed_port) ||
+               (*host.state > to.state && host.is_improving)) {
       to.abstains.push_back(address);
     } else if (*host.state > to.state) {
       const bool is_dead = *host.state == RegionHealthState::kDead;
@@ -188,6 +200,24 @@ std::optional<wire::HealthObservation> summarize_region_probes(
     if (host != hosts.end() && host->second.state == seen.state) seen.faults->push_back(fault);
   }
   return seen;
+}
+
+wire::ByFamily<wire::PathState> summarize_paths(const RegionProbeResults& readings, AddressFamily unusable) {
+  if (unusable == AddressFamily::kNone && readings.needs_history) unusable = unproven_family(readings);
+  wire::ByFamily<wire::PathState> paths = {};
+  for (const AddressProbeResults& address : readings.addresses) {
+    if (unusable != AddressFamily::kNone && host_address_family(address.host) == unusable) continue;
+    wire::PathState worst = path_state_of(*address.probes);
+    for (const AddressProbeResults& port : readings.addresses) {
+      // A port that has never answered is closed, and says nothing about the path.
+      if (port.host == address.host && !port.host.empty() && port.probes->path().min_latency_ms())
+        worst = std::max(worst, path_state_of(*port.probes));
+    }
+    wire::PathState& best = paths[wire::family_index(address.host)];
+    if (worst != wire::PathState::kUnknown && (best == wire::PathState::kUnknown || worst < best))
+      best = worst;
+  }
+  return paths;
 }
 
 bool do_probes_contradict_state(const RegionProbeResults& readings, RegionHealthState state) {

@@ -22,6 +22,7 @@ struct AddressProbeResults {
   const ProbeState* probes = nullptr;
   bool is_draining = false;  // true if the last probe response reported that the edge is draining
   bool is_required = false;  // true if the address serves its clients only while this port works
+  bool is_isolated = false;  // true if the last response reported that the edge's own network is impaired
 };
 
 struct RegionProbeResults {
@@ -35,12 +36,8 @@ struct RegionProbeResults {
   bool needs_history = false;
 };
 
-// Returns the address family that this node cannot use, judging by its probes, or kNone. IPv6 is unusable if
-// all of these hold (and likewise for IPv4):
-// - some IPv4 address has responded;
-// - no IPv6 address outside this node's region responds now;
-// - either none of those IPv6 addresses has ever responded, or at least two dual-stack regions respond
-//   only over IPv4.
+// Returns the address family over which no other region has ever responded, although the other family works.
+// This node then has no route for it. Returns kNone if there is no such family.
 AddressFamily find_unusable_address_family(std::span<const RegionProbeResults> regions);
 
 // Summarizes the probe results of a region, or returns nullopt if there are too few. The region gets the
@@ -52,6 +49,9 @@ AddressFamily find_unusable_address_family(std::span<const RegionProbeResults> r
 std::optional<wire::HealthObservation> summarize_region_probes(
     const RegionProbeResults& readings, AddressFamily unusable,
     std::span<const wire::AddressFault> site_faults);
+
+// Returns the state of the path to the region's best address in each family, by that address's worst port.
+wire::ByFamily<wire::PathState> summarize_paths(const RegionProbeResults& readings, AddressFamily unusable);
 
 // Returns true if recent probes contradict a region's `state`.
 bool do_probes_contradict_state(const RegionProbeResults& readings, wire::RegionHealthState state);

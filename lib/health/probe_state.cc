@@ -28,6 +28,10 @@ void ProbeState::record_probe(const ProbeResult& probe) {
   std::string failure = describe_failure(probe);
   const bool is_good = failure.empty();
   has_probed_ = true;
+  if (is_good || probe.status >= 500)
+    path_.record_answer(probe.latency_ms);
+  else
+    path_.record_loss();
   failed_ = (failed_ << 1) | (is_good ? 0 : 1);
   failure_history_ = (failure_history_ << 1) | (is_good ? 0 : 1);
   silent_ = (silent_ << 1) | (probe.status == 0 ? 1 : 0);

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "lib/health/path_history.h"
 #include "lib/wire/verdict.h"
 
 namespace meridian::health {
@@ -57,6 +58,7 @@ class ProbeState {
   bool has_just_recovered() const {
     return state_ == wire::RegionHealthState::kUp && was_ill_ && !is_stably_healthy();
   }
+  const PathHistory& path() const { return path_; }
   wire::RegionHealthState state() const { return state_; }
   // Returns the reason for the last failure, or "" while the state is up.
   std::string failure_reason() const {
@@ -81,6 +83,7 @@ class ProbeState {
   wire::RegionHealthState next_state() const;
 
   HealthCheckRules rules_;
+  PathHistory path_;
   wire::RegionHealthState state_ = wire::RegionHealthState::kUp;
   std::string failure_reason_;
   // History of recent probes, one bit each, with the newest in the lowest bit.

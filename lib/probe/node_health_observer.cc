@@ -12,12 +12,6 @@ constexpr std::int64_t kNeighbourExpiryMs = 60'000;
 // A neighbour counts as reachable if its last message is at most this old.
 constexpr std::int64_t kReachableWithinMs = 3 * NeighbourGossip::kBroadcastIntervalMs;
 
-bool has_failure(const std::vector<RegionHealthObserver::RegionStatus>& seen) {
-  return std::any_of(seen.begin(), seen.end(), [](const RegionHealthObserver::RegionStatus& each) {
-    return each.is_in_doubt || each.observation.state == wire::RegionHealthState::kDead;
-  });
-}
-
 }  // namespace
 
 Result<std::unique_ptr<GossipingHealthObserver>> GossipingHealthObserver::create(Options options,
@@ -37,6 +31,7 @@ Result<std::unique_ptr<GossipingHealthObserver>> GossipingHealthObserver::create
 Result<void> GossipingHealthObserver::open_gossip_socket(const SocketAddress& listen,
                                                          const GossipMessageCipher& cipher) {
   gossip_.reset();
+  add_own_address(listen);
   const auto local_view = [this] {
     rebalance_probes();
     return build_local_health_view();
@@ -68,7 +63,6 @@ std::set<std::string> GossipingHealthObserver::reached_regions() const {
 GossipingHealthObserver::GossipingHealthObserver(Options options, Dependencies parts)
     : options_(std::move(options)),
       parts_(std::move(parts)),
-      origins_(parts_.loop, [this] { parts_.on_update(); }),
       thread_({.program = options_.program,
                .self = options_.self.name,
                .lost_requests = nullptr,
@@ -77,6 +71,7 @@ GossipingHealthObserver::GossipingHealthObserver(Options options, Dependencies p
                      parts_.loop.post([this, token] {
                        if (token.is_cancelled()) return;
                        if (gossip_ != nullptr) gossip_->broadcast_observations();
+                       if (parts_.on_own_view_changed) parts_.on_own_view_changed();
                        parts_.on_update();
                      });
                    },
@@ -102,12 +97,6 @@ void GossipingHealthObserver::rebalance_probes() {
   thread_.set_observer_nodes(nodes_);
 }
 
-void GossipingHealthObserver::configure(std::optional<ObserverThread::Settings> settings,
-                                        std::vector<std::string> origins) {
-  if (settings) origins_.set_origins(std::move(origins), settings->address_rules);
-  thread_.configure(std::move(settings));
-}
-
 wire::ObserverHealthReport GossipingHealthObserver::build_local_health_view() {
   wire::ObserverHealthReport local_view;
   local_view.next_report_within_ms = NeighbourGossip::kBroadcastIntervalMs;
@@ -123,21 +112,11 @@ wire::ObserverHealthReport GossipingHealthObserver::build_local_health_view() {
   const auto seen = thread_.region_statuses();
   if (!seen) return local_view;
   std::vector<wire::HealthObservation> reached, unreached;
-  bool reaches_region = false;
-  for (const RegionHealthObserver::RegionStatus& each : *seen) {
+  for (const RegionHealthObserver::RegionStatus& each : *seen)
     (each.was_reached ? reached : unreached).push_back(each.observation);
-    // A healthy other region proves that this node has connectivity. Ignore a region whose recent probes have
-    // failed, even if it is still marked as up. A node that is cut off marks regions dead one by one, and
-    // that region may be next.
-    reaches_region =
-        reaches_region || (each.observation.region != options_.self.region &&
-                           each.observation.state == wire::RegionHealthState::kUp && !each.is_in_doubt);
-  }
   local_view.regions = unreached_.observations_to_report(std::move(reached), unreached, of_neighbours,
                                                          parts_.loop.clock().mono_ms());
-  if (local_view.nodes == 1 && has_failure(*seen)) origins_.check_if_due();
-  if (origins_.is_any_origin_reachable() || (options_.trusts_regions && reaches_region))
-    local_view.reaches_origin = true;
+  local_view.network = thread_.network();
   return local_view;
 }
 

@@ -13,7 +13,6 @@
 #include "lib/health/unreached_region_policy.h"
 #include "lib/probe/neighbour_gossip.h"
 #include "lib/probe/observer_thread.h"
-#include "lib/probe/origin_reachability_check.h"
 
 namespace meridian::probe {
 
@@ -25,16 +24,13 @@ class GossipingHealthObserver {
     std::string program;  // program name, such as "meridian-dns"
     health::HealthObserverCandidate self;
     std::optional<NeighbourGossip::Options> neighbours;  // nullopt if the node observes without neighbours
-
-    // How the node checks that it is not cut off from the network. If false, it must reach an origin server.
-    // If true, a successful probe of another region is also enough.
-    bool trusts_regions = false;
   };
   struct Dependencies {
     EventLoop& loop;
     std::function<void()> on_update;  // called when this node or a neighbour has new observations
     Logger logger;
     ObserverPlatform platform = {};
+    std::function<void()> on_own_view_changed = {};  // optional
   };
   [[nodiscard]] static Result<std::unique_ptr<GossipingHealthObserver>> create(Options options,
                                                                                Dependencies parts);
@@ -42,9 +38,8 @@ class GossipingHealthObserver {
   GossipingHealthObserver(const GossipingHealthObserver&) = delete;
   GossipingHealthObserver& operator=(const GossipingHealthObserver&) = delete;
 
-  // Applies new probe settings (see ObserverThread) and the origins used for connectivity checks (see
-  // OriginReachabilityCheck).
-  void configure(std::optional<ObserverThread::Settings> settings, std::vector<std::string> origins);
+  void configure(std::optional<ObserverThread::Settings> settings) { thread_.configure(std::move(settings)); }
+  void add_own_address(const SocketAddress& address) { thread_.add_own_address(address); }
   void set_edges(std::vector<ObservedEdge> edges) { thread_.set_edges(std::move(edges)); }
 
   // Replaces the gossip socket with a new socket that has no neighbours yet. On failure, no socket remains
@@ -68,15 +63,12 @@ class GossipingHealthObserver {
     std::int64_t age_ms = 0;  // time since this node's last message
   };
   // Returns the health observations of this node (first) and of its neighbours.
-  //
-  // As a side effect, checks whether this node is cut off from the network, so call it frequently. The check
-  // connects to origin servers. It starts when probes fail and no neighbour in another region is reachable.
   std::vector<NodeReport> collect_health_reports();
+  wire::ObserverHealthReport build_local_health_view();
   const NeighbourGossip* gossip() const { return gossip_.get(); }
 
  private:
   GossipingHealthObserver(Options options, Dependencies parts);
-  wire::ObserverHealthReport build_local_health_view();
   void on_neighbour_update();
   void rebalance_probes();
 
@@ -85,7 +77,6 @@ class GossipingHealthObserver {
   std::vector<health::HealthObserverCandidate> nodes_;  // nodes among which the probing is divided
   CancellationSource cancellation_;
   health::UnreachedRegionReportFilter unreached_;
-  OriginReachabilityCheck origins_;
   ObserverThread thread_;
   std::unique_ptr<NeighbourGossip> gossip_;
 };

@@ -15,6 +15,7 @@ void ObserverThread::configure(std::optional<Settings> settings) {
       config_.address_rules = std::move(settings->address_rules);
       config_.region_addresses = std::move(settings->region_addresses);
       config_.region_host_names = std::move(settings->region_host_names);
+      config_.origins = std::move(settings->origins);
       config_.sites = std::move(settings->sites);
     }
   }
@@ -36,6 +37,15 @@ void ObserverThread::set_observer_nodes(std::vector<health::HealthObserverCandid
   {
     MutexLock lock(mutex_);
     config_.nodes = std::move(nodes);
+  }
+  post_config_update();
+}
+
+void ObserverThread::add_own_address(const SocketAddress& address) {
+  {
+    MutexLock lock(mutex_);
+    if (address.is_unspecified() || std::ranges::count(config_.own_addresses, address) > 0) return;
+    config_.own_addresses.push_back(address);
   }
   post_config_update();
 }
@@ -77,8 +87,9 @@ void ObserverThread::apply_pending_config() {
     return publish_results();
   }
   if (observer_ == nullptr) {
-    auto made = RegionHealthObserver::create({*loop_, parts_.program, parts_.self, parts_.lost_requests,
-                                              [this] { publish_results(); }, parts_.logger});
+    auto made =
+        RegionHealthObserver::create({*loop_, parts_.program, parts_.self, parts_.lost_requests,
+                                      [this] { publish_results(); }, parts_.logger, parts_.client_traffic});
     if (!made) return parts_.logger.error("cannot observe other regions: " + made.error().context);
     observer_ = *std::move(made);
   }
@@ -97,6 +108,9 @@ void ObserverThread::publish_results() {
         seen.begin(), seen.end(), region_statuses_.begin(), region_statuses_.end(),
         [](const auto& a, const auto& b) { return is_same_observation(a.observation, b.observation); });
     region_statuses_ = std::move(seen);
+    const wire::ObserverNetwork network =
+        observer_ == nullptr ? wire::ObserverNetwork() : observer_->network();
+    has_changed = std::exchange(network_, network) != network || has_changed;
   }
   if (has_changed) parts_.changed();
 }
@@ -104,6 +118,21 @@ void ObserverThread::publish_results() {
 std::optional<std::vector<RegionHealthObserver::RegionStatus>> ObserverThread::region_statuses() const {
   MutexLock lock(mutex_);
   return is_on_ ? std::optional(region_statuses_) : std::nullopt;
+}
+
+bool ObserverThread::is_isolated() const {
+  return std::ranges::max(network().connectivity) < wire::Connectivity::kUnknown;
+}
+
+wire::ObserverNetwork ObserverThread::network() const {
+  MutexLock lock(mutex_);
+  return network_;
+}
+
+std::optional<wire::ObserverHealthReport> ObserverThread::health_view() const {
+  MutexLock lock(mutex_);
+  if (!is_on_) return std::nullopt;
+  return wire::ObserverHealthReport{0, 0, std::nullopt, extract_observations(region_statuses_), network_};
 }
 
 void ObserverThread::stop() {

@@ -30,6 +30,8 @@ class ObserverThread {
     std::function<void(const std::vector<RegionHealthObserver::RegionStatus>&)> on_results = {};
     // If set, the probes run on this loop and no thread starts. The loop must not run after stop().
     EventLoop* loop = nullptr;
+    // Returns the totals of an edge's clients; called on the observer thread. Optional.
+    std::function<health::ClientTraffic()> client_traffic = {};
   };
   explicit ObserverThread(Dependencies parts) : parts_(std::move(parts)) {}
   ~ObserverThread() { stop(); }
@@ -43,14 +45,21 @@ class ObserverThread {
     std::map<std::string, std::vector<SocketAddress>> region_addresses;
     std::map<std::string, std::vector<std::string>> region_host_names = {};
     std::shared_ptr<const ProbedSiteIndex::Sites> sites = {};
+    std::vector<std::string> origins = {};
   };
   // Applies new settings; nullopt disables probing. Call on the main thread.
   void configure(std::optional<Settings> settings) EXCLUDES(mutex_);
   // Replaces the list of the fleet's edges. Thread-safe.
   void set_edges(std::vector<ObservedEdge> edges) EXCLUDES(mutex_);
   void set_observer_nodes(std::vector<health::HealthObserverCandidate> nodes) EXCLUDES(mutex_);
+  // Adds an address of this machine, from which its location may follow. Thread-safe.
+  void add_own_address(const SocketAddress& address) EXCLUDES(mutex_);
   // Returns the latest results, or nullopt while probing is disabled. Thread-safe.
   std::optional<std::vector<RegionHealthObserver::RegionStatus>> region_statuses() const EXCLUDES(mutex_);
+  wire::ObserverNetwork network() const EXCLUDES(mutex_);
+  bool is_isolated() const EXCLUDES(mutex_);
+  // Returns the observations and the network for an edge's report, or nullopt while probing is disabled.
+  std::optional<wire::ObserverHealthReport> health_view() const EXCLUDES(mutex_);
   // Joins the thread; no callbacks run afterwards. Call on the main thread.
   void stop();
 
@@ -70,6 +79,7 @@ class ObserverThread {
   ObserverConfig config_ GUARDED_BY(mutex_);
   bool is_on_ GUARDED_BY(mutex_) = false;
   std::vector<RegionHealthObserver::RegionStatus> region_statuses_ GUARDED_BY(mutex_);
+  wire::ObserverNetwork network_ GUARDED_BY(mutex_);
   bool has_loop_ GUARDED_BY(mutex_) = false;
   // True if a configuration update has been posted to the thread but not yet applied.
   bool has_pending_config_ GUARDED_BY(mutex_) = false;

@@ -7,7 +7,6 @@
 #include "lib/http/url/authority.h"
 #include "lib/http/url/url_parts.h"
 #include "lib/net/resolver/service_records.h"
-#include "lib/probe/filtering_resolver.h"
 
 namespace meridian::probe {
 
@@ -23,49 +22,77 @@ OriginReachabilityCheck::Server OriginReachabilityCheck::parse_origin_url(std::s
   return server;
 }
 
-OriginReachabilityCheck::OriginReachabilityCheck(EventLoop& loop, std::function<void()> found)
-    : loop_(loop), found_(std::move(found)), resolver_(Resolver::create(loop, {})) {}
-
-void OriginReachabilityCheck::set_origins(std::vector<std::string> origins,
-                                          std::shared_ptr<const OutboundAddressRules> address_rules) {
+void OriginReachabilityCheck::configure(const std::vector<std::string>& urls,
+                                        std::shared_ptr<Resolver> resolver, std::int64_t slow_ms) {
+  resolver_ = std::move(resolver);
+  slow_ms_ = slow_ms;
+  if (urls == urls_) return;
+  urls_ = urls;
   attempts_.clear();
-  origins_ = std::move(origins);
-  allowed_ = std::make_shared<FilteringResolver>(*resolver_, std::move(address_rules));
+  std::erase_if(references_,
+                [&](const auto& each) { return std::ranges::find(urls, each.first) == urls.end(); });
+  discovery_pauses_.reset();
+  next_discovery_ms_ = 0;
 }
 
-bool OriginReachabilityCheck::is_any_origin_reachable() const {
-  return loop_.clock().mono_ms() - reached_ms_ < kResultTtlMs;
+void OriginReachabilityCheck::discover_if_due() {
+  if (references_.size() == kMaxReferences || loop_.now_ms() < next_discovery_ms_) return;
+  next_discovery_ms_ = loop_.now_ms() + discovery_pauses_.next_ms();
+  for (const std::string& url : urls_) {
+    if (!references_.contains(url)) try_connect(url);
+  }
 }
 
-void OriginReachabilityCheck::check_if_due() {
-  const std::int64_t now_ms = loop_.clock().mono_ms();
-  // Check again at half the result's TTL, so that it never lapses.
-  if (now_ms - last_check_ms_ < kTimeoutMs || now_ms - reached_ms_ < kResultTtlMs / 2) return;
-  last_check_ms_ = now_ms;
-  attempts_.clear();
-  for (std::size_t i = 0; i < std::min(kMaxAtOnce, origins_.size()); ++i)
-    try_connect(origins_[next_++ % origins_.size()]);
+void OriginReachabilityCheck::check() {
+  for (const auto& [url, origin] : references_) try_connect(url);
 }
 
-// An accepted TCP connection proves that the network path works; no TLS or HTTP is needed.
-void OriginReachabilityCheck::try_connect(const std::string& origin) {
-  const Server server = parse_origin_url(origin);
+void OriginReachabilityCheck::clear_attempts() {
+  for (auto& [url, origin] : references_) origin.path.clear_attempts();
+}
+
+std::vector<const OriginReachabilityCheck::Origin*> OriginReachabilityCheck::references() const {
+  std::vector<const Origin*> all;
+  all.reserve(references_.size());
+  for (const auto& [url, origin] : references_) all.push_back(&origin);
+  return all;
+}
+
+void OriginReachabilityCheck::try_connect(const std::string& url) {
+  constexpr std::size_t kMaxAttempts = 32;
+  const Server server = parse_origin_url(url);
   if (server.host.empty()) return;
-  const auto attempt = std::make_shared<Attempt>();
-  attempts_.push_back(attempt);
-  const auto connect = [this, attempt = std::weak_ptr(attempt)](Result<std::vector<SocketAddress>> found) {
-    const auto mine = attempt.lock();
-    if (mine == nullptr || !found || found->empty()) return;
+  attempts_.remove_if([](const Attempt& each) { return each.is_done; });
+  // Attempts pile up only while the resolver does not answer.
+  if (attempts_.size() >= kMaxAttempts) return record_result(url, nullptr, 0);
+  Attempt& attempt = attempts_.emplace_back(Attempt{resolver_});
+  const auto connect = [this, &attempt, url](Result<std::vector<SocketAddress>> found) {
+    attempt.is_done = !found || found->empty();
+    if (attempt.is_done) return record_result(url, nullptr, 0);
     ConnectOptions options;
     options.timeout_ms = kTimeoutMs;
-    mine->connecting = connect_to_any_address(loop_, *std::move(found), options, unanswered_,
-                                              [this](const Result<std::unique_ptr<Stream>>& stream) {
-                                                if (!stream) return;
-                                                reached_ms_ = loop_.clock().mono_ms();
-                                                found_();
-                                              });
+    const auto done = [this, &attempt, url,
+                       began_ms = loop_.clock().mono_ms()](const Result<std::unique_ptr<Stream>>& stream) {
+      attempt.is_done = true;
+      record_result(url, stream ? stream->get() : nullptr, loop_.clock().mono_ms() - began_ms);
+    };
+    attempt.connecting = connect_to_any_address(loop_, *std::move(found), options, unanswered_, done);
   };
-  attempt->resolving = allowed_->resolve(server.host, server.port, connect);
+  attempt.resolving = resolver_->resolve(server.host, server.port, connect);
+}
+
+void OriginReachabilityCheck::record_result(const std::string& url, const Stream* stream,
+                                            std::int64_t latency_ms) {
+  constexpr int kMinSlowInARow = 3;
+  if (!references_.contains(url) && (stream == nullptr || references_.size() == kMaxReferences)) return;
+  Origin& origin = references_[url];
+  if (stream == nullptr) return origin.path.record_loss();
+  origin.address = stream->peer_address();
+  origin.source = stream->local_address();
+  const bool is_slow = latency_ms > origin.path.min_latency_ms().value_or(latency_ms) + slow_ms_;
+  origin.slow_in_a_row = is_slow ? std::min(origin.slow_in_a_row + 1, kMinSlowInARow) : 0;
+  if (origin.slow_in_a_row == kMinSlowInARow) return origin.path.record_loss();
+  origin.path.record_answer(latency_ms);
 }
 
 }  // namespace meridian::probe

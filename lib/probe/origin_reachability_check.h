@@ -1,27 +1,27 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
+#include <list>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "lib/net/address_rules.h"
+#include "lib/base/backoff.h"
+#include "lib/health/path_history.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/net/socket/connect_any.h"
 
 namespace meridian::probe {
 
-// Checks whether this node can reach any origin, for a node that has no other way to detect a network
-// partition. Opens TCP connections only on demand. Runs on one loop.
+// Tests an observer's network with TCP connections to origins, on which it sends nothing. Only an origin that
+// has accepted one is a reference, because a firewall may admit only edges. Runs on one loop.
 class OriginReachabilityCheck {
  public:
-  // How long a successful check remains valid.
-  static constexpr std::int64_t kResultTtlMs = 2000;
-  static constexpr std::int64_t kTimeoutMs = 1000;
-  // Maximum number of origins tried per check. Successive checks rotate through the rest.
-  static constexpr std::size_t kMaxAtOnce = 3;
+  // Shorter than the kernel's wait for a lost SYN, so that every lost packet shows.
+  static constexpr std::int64_t kTimeoutMs = 950;
+  static constexpr std::size_t kMaxReferences = 3;
 
   struct Server {
     std::string host;        // host name or IP address; empty if the URL is invalid
@@ -30,36 +30,50 @@ class OriginReachabilityCheck {
   };
   static Server parse_origin_url(std::string_view url);
 
-  OriginReachabilityCheck(EventLoop& loop, std::function<void()> found);
+  struct Origin {
+    health::PathHistory path;
+    SocketAddress address, source;  // the two ends of the last connection
+    int slow_in_a_row = 0;
+  };
+
+  explicit OriginReachabilityCheck(EventLoop& loop) : loop_(loop) {}
   OriginReachabilityCheck(const OriginReachabilityCheck&) = delete;
   OriginReachabilityCheck& operator=(const OriginReachabilityCheck&) = delete;
 
-  // Sets the origin URLs, such as "http://app.example:3000", and the addresses that they may resolve to.
-  void set_origins(std::vector<std::string> origins,
-                   std::shared_ptr<const OutboundAddressRules> address_rules);
-  // Starts a check unless one is running or a recent check succeeded.
-  void check_if_due();
-  bool is_any_origin_reachable() const;
+  // Sets the origin URLs, such as "http://app.example:3000". Connections that keep taking `slow_ms` longer
+  // than the fastest count as lost.
+  void configure(const std::vector<std::string>& urls, std::shared_ptr<Resolver> resolver,
+                 std::int64_t slow_ms);
+  // Tries the origins that have never answered, with backoff, until there are enough references.
+  void discover_if_due();
+  // Connects once to each reference.
+  void check();
+  void clear_attempts();
+  bool has_origins() const { return !urls_.empty(); }
+  // The result is valid until the next call of configure().
+  std::vector<const Origin*> references() const;
 
  private:
   struct Attempt {
-    std::unique_ptr<AsyncOperation> resolving;
-    std::unique_ptr<AsyncOperation> connecting;
+    std::shared_ptr<Resolver> resolver;
+    std::unique_ptr<AsyncOperation> resolving = {};
+    std::unique_ptr<AsyncOperation> connecting = {};
+    bool is_done = false;
   };
-  void try_connect(const std::string& origin);
+  void try_connect(const std::string& url);
+  // `stream` is nullptr after a failure.
+  void record_result(const std::string& url, const Stream* stream, std::int64_t latency_ms);
 
   EventLoop& loop_;
-  const std::function<void()> found_;
-  std::unique_ptr<Resolver> resolver_;
-  std::shared_ptr<Resolver> allowed_;
-  std::vector<std::string> origins_;
-  std::size_t next_ = 0;
-  // Origin addresses that recently did not respond, and are tried last. Declared before `attempts_`, because
-  // destroying an attempt updates this list.
+  std::shared_ptr<Resolver> resolver_;
+  std::int64_t slow_ms_ = 0;
+  std::vector<std::string> urls_;
+  std::map<std::string, Origin> references_;  // by URL
+  Backoff discovery_pauses_{2000, 60'000};
+  std::int64_t next_discovery_ms_ = 0;
+  // Declared before `attempts_`, because destroying an attempt updates this list.
   UnresponsiveAddresses unanswered_;
-  std::vector<std::shared_ptr<Attempt>> attempts_;
-  std::int64_t last_check_ms_ = -kTimeoutMs;
-  std::int64_t reached_ms_ = -kResultTtlMs;
+  std::list<Attempt> attempts_;
 };
 
 }  // namespace meridian::probe

@@ -57,7 +57,9 @@ RegionHealthObserver::RegionHealthObserver(Dependencies parts)
     : parts_(std::move(parts)),
       context_{parts_.loop, make_user_agent(parts_.program) + " (observer " + parts_.self + ")", nullptr,
                nullptr},
-      requests_timer_(parts_.loop, [this] { probe_early_if_requests_failed(); }) {}
+      requests_timer_(parts_.loop, [this] { probe_early_if_requests_failed(); }),
+      connectivity_({parts_.loop, [this] { return probe_results(); }, parts_.client_traffic, parts_.probed}) {
+}
 
 Result<std::unique_ptr<RegionHealthObserver>> RegionHealthObserver::create(Dependencies parts) {
   std::unique_ptr<RegionHealthObserver> observer(new RegionHealthObserver(std::move(parts)));
@@ -117,6 +119,7 @@ void RegionHealthObserver::configure(const ObserverConfig& config) {
       regions_probed_by(parts_.self, own_region_, is_node_ ? config.nodes : members, addresses);
   context_.resolver = std::make_shared<FilteringResolver>(*resolver_, config.address_rules);
   context_.rules = config.rules;
+  connectivity_.configure(config.origins, context_.resolver, config.own_addresses, config.rules);
   context_.probes_quic = !is_node_;  // Only the reports of edges carry problems.
   const auto directory = std::make_shared<const ProbedSiteIndex>(config.sites, addresses);
   std::set<std::string> watched;
@@ -154,13 +157,18 @@ void RegionHealthObserver::probe_early_if_requests_failed() {
   for (const auto& [region, watches] : probers_by_region_) watches.addresses->expedite_all_probes();
 }
 
-std::vector<RegionHealthObserver::RegionStatus> RegionHealthObserver::region_statuses() const {
+std::vector<health::RegionProbeResults> RegionHealthObserver::probe_results() const {
   std::vector<health::RegionProbeResults> regions;
   regions.reserve(probers_by_region_.size());
   const bool needs_history = is_node_ && !probers_by_region_.contains(own_region_);
   for (const auto& [region, watches] : probers_by_region_)
     regions.push_back(
         {region, watches.addresses->address_probe_results(), region == own_region_, needs_history});
+  return regions;
+}
+
+std::vector<RegionHealthObserver::RegionStatus> RegionHealthObserver::region_statuses() const {
+  const std::vector<health::RegionProbeResults> regions = probe_results();
   const health::AddressFamily unusable = health::find_unusable_address_family(regions);
   std::vector<RegionStatus> seen;
   for (const health::RegionProbeResults& readings : regions) {
@@ -168,6 +176,7 @@ std::vector<RegionHealthObserver::RegionStatus> RegionHealthObserver::region_sta
     std::optional<wire::HealthObservation> observation =
         health::summarize_region_probes(readings, unusable, watches.sites->faults());
     if (!observation) continue;
+    observation->paths = health::summarize_paths(readings, unusable);
     const bool is_in_doubt = health::do_probes_contradict_state(readings, observation->state);
     seen.push_back({*std::move(observation), watches.addresses->probe_counts(), is_in_doubt,
                     watches.addresses->has_ever_succeeded(), watches.addresses->blocked_quic_port()});

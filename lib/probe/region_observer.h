@@ -11,6 +11,7 @@
 #include "lib/health/probe_state.h"
 #include "lib/net/address_rules.h"
 #include "lib/net/loop/event_loop.h"
+#include "lib/probe/connectivity_monitor.h"
 #include "lib/probe/observed_edges.h"
 #include "lib/probe/region_prober.h"
 #include "lib/probe/site_fault_monitor.h"
@@ -32,12 +33,15 @@ struct ObserverConfig {
   // client-facing host names by region, probed like `region_addresses`.
   std::map<std::string, std::vector<std::string>> region_host_names = {};
   std::shared_ptr<const ProbedSiteIndex::Sites> sites = {};
+  // Origin URLs and this machine's addresses, for ConnectivityMonitor.
+  std::vector<std::string> origins = {};
+  std::vector<SocketAddress> own_addresses = {};
 };
 
 // Probes the health of the regions assigned to this program (lib/health/observers.h). Runs on one event loop.
 //
-// A control node or name server also probes its own region. That result is not a vote on the region's health.
-// It only helps to tell a dead region from a broken network path.
+// A control node or name server also probes its own region. That result counts only if no other location
+// votes.
 class RegionHealthObserver {
  public:
   struct Dependencies {
@@ -49,6 +53,7 @@ class RegionHealthObserver {
     std::function<std::uint64_t()> lost_requests;
     std::function<void()> probed;
     Logger logger;
+    std::function<health::ClientTraffic()> client_traffic = {};  // optional
   };
   [[nodiscard]] static Result<std::unique_ptr<RegionHealthObserver>> create(Dependencies parts);
   RegionHealthObserver(const RegionHealthObserver&) = delete;
@@ -64,6 +69,7 @@ class RegionHealthObserver {
   };
   // Returns the status of every region that has probe results, sorted by name.
   std::vector<RegionStatus> region_statuses() const;
+  const wire::ObserverNetwork& network() const { return connectivity_.network(); }
 
  private:
   struct RegionProbers {
@@ -72,6 +78,7 @@ class RegionHealthObserver {
   };
   explicit RegionHealthObserver(Dependencies parts);
   void load_inspector_if_needed(const std::vector<std::string>& urls);
+  std::vector<health::RegionProbeResults> probe_results() const;
   void probe_early_if_requests_failed();
   RegionProbers create_probers(const std::string& region);
   void warn_if_never_reached(const std::string& region) const;
@@ -85,6 +92,7 @@ class RegionHealthObserver {
   bool is_node_ = false;
   std::uint64_t lost_requests_ = 0;
   Timer requests_timer_;
+  ConnectivityMonitor connectivity_;
 };
 
 }  // namespace meridian::probe

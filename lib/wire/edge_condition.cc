@@ -11,6 +11,7 @@ std::string serialize(const EdgeHealthHeader& condition) {
   const auto add = [&text](std::string_view word) { text.append(text.empty() ? "" : " ").append(word); };
   if (condition.is_draining) add("draining");
   if (condition.is_detached) add("detached");
+  if (condition.is_isolated) add("isolated");
   const auto hex = [](std::uint64_t token) {
     std::array<char, 16> digits{};
     return std::string(digits.data(),
@@ -28,6 +29,7 @@ EdgeHealthHeader parse_edge_condition(std::string_view text) {
     text.remove_prefix(std::min(word.size() + 1, text.size()));
     condition.is_draining = condition.is_draining || word == "draining";
     condition.is_detached = condition.is_detached || word == "detached";
+    condition.is_isolated = condition.is_isolated || word == "isolated";
     const bool is_tls = word.starts_with("tls=");
     if (is_tls) word.remove_prefix(4);
     std::uint64_t token = 0;

@@ -21,6 +21,7 @@ struct EdgeHealthHeader {
       failing_sites;         // hashes (config::site_host_hash) of sites with many 5xx responses
   bool is_detached = false;  // true if no control plane keeps the edge's configuration up to date now
   std::uint64_t uncertified_host = 0;  // hash of a host whose client has just got no valid certificate, or 0
+  bool is_isolated = false;            // true if the edge finds its own network impaired
   bool operator==(const EdgeHealthHeader&) const = default;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lib/wire/json_object_reader.h"
+#include "lib/wire/names.h"
 #include "lib/wire/observed_problem.h"
 #include "lib/wire/text.h"
 
@@ -12,6 +13,10 @@ std::string serialize(const NameServerReport& report) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object().key("host").string(truncate_utf8(report.host, kMaxProblemNameBytes));
+  if (report.health) {
+    writer.key("observer").string(report.health->observer).key("region").string(report.health->region);
+    write(report.health->view, writer.key("sight"));
+  }
   writer.key("listen").begin_array();
   for (std::size_t i = 0; i < std::min(report.listen.size(), kMaxNameServerReportItems); ++i)
     writer.string(truncate_utf8(report.listen[i], kMaxProblemNameBytes));
@@ -22,7 +27,12 @@ std::string serialize(const NameServerReport& report) {
     writer.key("cause").string(truncate_utf8(old.cause, kMaxProblemCauseBytes)).end_object();
   }
   writer.end_array().end_object();
-  return text;
+  // A node refuses a larger body, and the name server would then look dead.
+  constexpr std::size_t kMaxBytes = std::size_t{128} * 1024;
+  if (text.size() <= kMaxBytes || !report.health) return text;
+  NameServerReport shorter = report;
+  shorter.health.reset();
+  return serialize(shorter);
 }
 
 Result<NameServerReport> parse_name_server_report(std::string_view text) {
@@ -38,6 +48,12 @@ Result<NameServerReport> parse_name_server_report(std::string_view text) {
         fields.report_invalid("listen", "must have IP addresses");
       report.listen.push_back(address.text());
     }
+  }
+  if (const Json* const sight = fields.has_member("sight") ? fields.read_object("sight") : nullptr) {
+    Result<ObserverHealthReport> view = parse_health_view(*sight);
+    if (!view) return Failure(view.error());
+    report.health = NameServerHealthReport{read_edge_or_region_name(fields, "observer"),
+                                           read_edge_or_region_name(fields, "region"), *std::move(view)};
   }
   const Json* const files = fields.has_member("old_geo_files")
                                 ? fields.read_array("old_geo_files", kMaxNameServerReportItems)

@@ -1,13 +1,23 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "lib/base/result.h"
+#include "lib/wire/verdict.h"
 
 namespace meridian::wire {
+
+// The probe results of a name server.
+struct NameServerHealthReport {
+  std::string observer;
+  std::string region;  // `observe.region`, or else the observer's name
+  ObserverHealthReport view;
+  bool operator==(const NameServerHealthReport&) const = default;
+};
 
 // The heartbeat that a name server sends to every control node (`POST /v1/name-servers/report`):
 //
@@ -21,6 +31,7 @@ struct NameServerReport {
   std::string host;                 // the machine's host name
   std::vector<std::string> listen;  // the IP addresses at which the server answers queries
   std::vector<OldGeoFile> old_geo_files;
+  std::optional<NameServerHealthReport> health = {};  // the members "observer", "region" and "sight"
   bool operator==(const NameServerReport&) const = default;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
 #include <type_traits>
 
 #include "lib/wire/json_object_reader.h"
@@ -16,6 +17,30 @@ constexpr std::uint64_t kMaxAgainMs = 86'400'000;
 constexpr std::array<std::string_view, 3> kStates = {"up", "ill", "dead"};
 constexpr std::array<std::string_view, 3> kAddressStates = {"draining", "failing", "dead"};
 constexpr std::size_t kMaxHostBytes = 255;
+
+constexpr std::array<std::string_view, 5> kPathStates = {"unknown", "steady", "changing", "lossy", "failing"};
+constexpr std::array<std::string_view, 4> kConnectivities = {"clients-lose-packets", "isolated", "unknown",
+                                                             "good"};
+constexpr ByFamily<std::string_view> kFamilyKeys = {"ipv4", "ipv6"};
+
+template <class Value, class Names>
+void write_by_family(const ByFamily<Value>& values, const Names& names, JsonWriter& to) {
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    if (i == 0 || values[i] != Value::kUnknown)
+      to.key(kFamilyKeys[i]).string(names[static_cast<std::size_t>(values[i])]);
+  }
+}
+
+// Reads a value of a later release as kUnknown.
+template <class Value, class Names>
+ByFamily<Value> read_by_family(JsonObjectReader& fields, const Names& names) {
+  ByFamily<Value> values = {};
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    const auto found = std::find(names.begin(), names.end(), fields.read_string_or(kFamilyKeys[i], "", 32));
+    values[i] = found == names.end() ? Value::kUnknown : static_cast<Value>(found - names.begin());
+  }
+  return values;
+}
 
 RegionHealthState read_state(JsonObjectReader& fields) {
   const std::string text = fields.read_string("state", 1, 8);
@@ -68,6 +93,7 @@ void write_item(const Item& item, JsonWriter& to) {
   to.begin_object().key("region").string(item.region).key("state").string(name_of(item.state));
   if (!item.why.empty()) to.key("why").string(truncate_utf8(item.why, kMaxEvidenceBytes));
   if constexpr (std::is_same_v<Item, HealthObservation>) {
+    if (item.paths) write_by_family(*item.paths, kPathStates, to);
     if (item.faults) write_address_faults_json(*item.faults, to);
     if (!item.abstains.empty()) {
       to.key("abstains").begin_array();
@@ -89,6 +115,7 @@ Result<Item> read_item(const Json& json, std::string_view what) {
   item.why = fields.read_string_or("why", "", kMaxEvidenceBytes);
   if constexpr (std::is_same_v<Item, HealthObservation>) {
     if (fields.has_member("faults")) item.faults = read_faults(fields);
+    if (fields.has_member(kFamilyKeys[0])) item.paths = read_by_family<PathState>(fields, kPathStates);
     if (fields.has_member("abstains")) item.abstains = read_addresses(fields, "abstains");
   }
   if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
@@ -107,8 +134,19 @@ bool are_same_faults(const std::vector<AddressFault>& a, const std::vector<Addre
   });
 }
 
+void sort_and_dedup_faults(std::vector<AddressFault>& faults) {
+  std::stable_sort(faults.begin(), faults.end(), [](const AddressFault& a, const AddressFault& b) {
+    return std::tie(a.site, a.address, b.state) < std::tie(b.site, b.address, a.state);
+  });
+  const auto is_same = [](const AddressFault& a, const AddressFault& b) {
+    return a.site == b.site && a.address == b.address;
+  };
+  faults.erase(std::unique(faults.begin(), faults.end(), is_same), faults.end());
+  if (faults.size() > kMaxFaults) faults.resize(kMaxFaults);
+}
+
 bool is_same_observation(const HealthObservation& a, const HealthObservation& b) {
-  if (a.region != b.region || a.state != b.state) return false;
+  if (a.region != b.region || a.state != b.state || a.paths != b.paths) return false;
   return a.faults && b.faults ? are_same_faults(*a.faults, *b.faults) : a.faults == b.faults;
 }
 
@@ -137,6 +175,10 @@ void write(const RegionHealthVote& vote, JsonWriter& to) { write_item(vote, to);
 void write(const ObserverHealthReport& view, JsonWriter& to) {
   to.begin_object().key("again_ms").number(view.next_report_within_ms).key("nodes").number(view.nodes);
   if (view.reaches_origin) to.key("reaches_origin").boolean(*view.reaches_origin);
+  if (view.network) {
+    write_by_family(view.network->connectivity, kConnectivities, to);
+    if (view.network->location) to.key("location").string(*view.network->location);
+  }
   to.key("regions").begin_array();
   for (std::size_t i = 0; i < std::min(view.regions.size(), kMaxObservations); ++i)
     write_item(view.regions[i], to);
@@ -150,6 +192,13 @@ Result<ObserverHealthReport> parse_health_view(const Json& json) {
   view.next_report_within_ms = fields.read_number("again_ms", kMaxAgainMs);
   view.nodes = fields.read_number_or("nodes", 0);
   if (fields.has_member("reaches_origin")) view.reaches_origin = fields.read_bool("reaches_origin");
+  if (fields.has_member(kFamilyKeys[0])) {
+    view.network = ObserverNetwork{read_by_family<Connectivity>(fields, kConnectivities)};
+    if (fields.has_member("location")) {
+      const bool is_named = !fields.read_string("location", 0, kMaxRegionBytes).empty();
+      view.network->location = is_named ? read_edge_or_region_name(fields, "location") : "";
+    }
+  }
   const Json* const regions = fields.read_array("regions", kMaxObservations);
   for (std::size_t i = 0; regions != nullptr && i < regions->items().size(); ++i) {
     Result<HealthObservation> seen = read_item<HealthObservation>(regions->items()[i], "sight.regions");

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -37,6 +38,27 @@ struct AddressFault {
   bool operator==(const AddressFault&) const = default;
 };
 
+// One value for IPv4 and host names, and one for IPv6.
+template <class Value>
+using ByFamily = std::array<Value, 2>;
+inline std::size_t family_index(std::string_view host) {
+  return host.find(':') == std::string_view::npos ? 0 : 1;
+}
+
+// Whether recent probes got timely answers of any status, in order of increasing severity.
+enum class PathState : std::uint8_t { kUnknown, kSteady, kChanging, kLossy, kFailing };
+
+// The state of an observer's own network, from worst to best.
+enum class Connectivity : std::uint8_t { kClientsLosePackets, kIsolated, kUnknown, kGood };
+
+// An observer's measurements of its own network.
+struct ObserverNetwork {
+  ByFamily<Connectivity> connectivity = {Connectivity::kUnknown, Connectivity::kUnknown};
+  // The probed region that the observer is in; empty if it is outside all of them; nullopt if unknown.
+  std::optional<std::string> location = {};
+  bool operator==(const ObserverNetwork&) const = default;
+};
+
 // One observer's assessment of a region's health.
 struct HealthObservation {
   std::string region;
@@ -47,6 +69,8 @@ struct HealthObservation {
   std::optional<std::vector<AddressFault>> faults = {};
   // Addresses of the region that the observer has no probe result for, and so does not vote on.
   std::vector<std::string> abstains = {};
+  // The path to the region's best address; nullopt from an older release.
+  std::optional<ByFamily<PathState>> paths = {};
   bool operator==(const HealthObservation&) const = default;
 };
 
@@ -59,6 +83,7 @@ struct ObserverHealthReport {
   // origin was contacted recently.
   std::optional<bool> reaches_origin;
   std::vector<HealthObservation> regions;
+  std::optional<ObserverNetwork> network = {};  // nullopt from an older release
   bool operator==(const ObserverHealthReport&) const = default;
 };
 
@@ -113,6 +138,9 @@ inline constexpr std::size_t kMaxEvidenceBytes = 300;
 // are_same_faults() and is_same_observation() compare for equality, ignoring the human-readable `why` texts.
 bool are_same_faults(const std::vector<AddressFault>& a, const std::vector<AddressFault>& b);
 bool is_same_observation(const HealthObservation& a, const HealthObservation& b);
+
+// Sorts faults by site and address, and keeps only the worst fault for each pair.
+void sort_and_dedup_faults(std::vector<AddressFault>& faults);
 
 // Writes the value as a JSON object, truncating overlong strings and lists so that it can always be parsed.
 void write(const ObserverHealthReport& view, JsonWriter& to);

@@ -11,12 +11,14 @@ namespace meridian::control {
 
 ProblemMonitor::ProblemMonitor(EventLoop& loop, const ClusterLog& log, EdgeReports& reports,
                                const SiteTrafficHistory& sites, const HealthController& health,
-                               const GoneEdgeDetector& gone_edges, std::int64_t silence_ms)
+                               const SteeringMapController& maps, const GoneEdgeDetector& gone_edges,
+                               std::int64_t silence_ms)
     : loop_(loop),
       log_(log),
       reports_(reports),
       site_history_(sites),
       health_(health),
+      situations_(health, maps),
       gone_edges_(gone_edges),
       settled_ms_(loop.now_ms() + silence_ms),
       name_servers_(std::max(silence_ms, kMinNameServerSilenceMs)),
@@ -101,6 +103,7 @@ std::vector<FleetProblem> ProblemMonitor::detect_problems(std::vector<ReportingE
     verdicts.emplace(region, kept.verdict);
   append(detect_address_problems(probed_, verdicts,
                                  state.config_history().current_fleet_config().rollout() != nullptr));
+  append(region_traffic_.detect(situations_.collect(state, regions, evaluated_ms_), evaluated_ms_));
   add_site_errors(found);
   append(clocks_.detect_wrong_clocks(log_.local_node_name(), edges));
   append(merge_reported_problems(edges));

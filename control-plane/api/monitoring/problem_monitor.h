@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "control-plane/api/monitoring/region_situations.h"
 #include "control-plane/api/monitoring/site_history.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/cluster/edge_reports.h"
@@ -33,7 +34,8 @@ class ProblemMonitor final : private EdgeReportObserver {
   // Every running edge is expected to report within `silence_ms`.
   ProblemMonitor(EventLoop& loop, const ClusterLog& log, EdgeReports& reports,
                  const SiteTrafficHistory& sites, const HealthController& health,
-                 const GoneEdgeDetector& gone_edges, std::int64_t silence_ms);
+                 const SteeringMapController& maps, const GoneEdgeDetector& gone_edges,
+                 std::int64_t silence_ms);
   ~ProblemMonitor();
   ProblemMonitor(const ProblemMonitor&) = delete;
   ProblemMonitor& operator=(const ProblemMonitor&) = delete;
@@ -68,6 +70,8 @@ class ProblemMonitor final : private EdgeReportObserver {
   EdgeReports& reports_;
   const SiteTrafficHistory& site_history_;
   const HealthController& health_;
+  RegionSituations situations_;
+  RegionTrafficProblems region_traffic_;
   const GoneEdgeDetector& gone_edges_;
   const std::int64_t settled_ms_;  // end of the startup grace period
   bool is_settled_ = false;

@@ -30,7 +30,7 @@ void RegionRoutes::write_region_health(const RegionHealth& region, double reques
   // Report the state as unknown for a region without edges: it is not probed, so its last verdict may be
   // stale.
   const bool is_known =
-      health_.is_enabled() && region.has_joined && (kept != nullptr || !region.count.votes.empty());
+      health_.is_enabled() && region.is_judged && (kept != nullptr || !region.count.votes.empty());
   const wire::RegionHealthVerdict in_force = kept == nullptr ? wire::RegionHealthVerdict() : kept->verdict;
   to.begin_object().key("region").string(region.name);
   to.key("state").string(is_known ? name_of(in_force.state) : "unknown");

@@ -20,6 +20,15 @@ std::uint64_t tcp_rtt_us(int socket) {
   return info.tcpi_rtt;
 }
 
+TcpSegmentCounts tcp_segment_counts(int socket) {
+  // Offsets in the kernel's tcp_info. That of glibc ends too early, and the two headers conflict.
+  constexpr std::size_t kTotalRetrans = 100 / 4, kDataSegsOut = 156 / 4;
+  std::uint32_t info[kDataSegsOut + 1] = {};
+  socklen_t size = sizeof info;
+  if (socket < 0 || ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
+  return {info[kDataSegsOut], info[kTotalRetrans]};
+}
+
 // Errors are ignored, since the only effect is that the kernel queues more data.
 void limit_unsent_bytes(int socket, std::size_t bytes) {
   const int value = static_cast<int>(bytes);

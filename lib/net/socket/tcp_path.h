@@ -9,6 +9,13 @@ namespace meridian {
 // Returns the smoothed RTT, or 0 if it is unknown or `socket` is not a TCP socket.
 std::uint64_t tcp_rtt_us(int socket);
 
+struct TcpSegmentCounts {
+  std::uint32_t sent = 0;  // segments with data, including retransmissions
+  std::uint32_t retransmitted = 0;
+};
+// Returns zeros if `socket` is not a TCP socket.
+TcpSegmentCounts tcp_segment_counts(int socket);
+
 // Limits the socket's queue of unsent data to `bytes` (TCP_NOTSENT_LOWAT). The socket accepts no more writes
 // while that limit is reached. Bytes that are sent but unacknowledged do not count.
 void limit_unsent_bytes(int socket, std::size_t bytes);

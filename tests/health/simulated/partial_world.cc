@@ -177,7 +177,8 @@ void PartialWorld::count() {
   for (const auto& node : nodes_) {
     const sim::Machine& machine = node->machine;
     witnesses.push_back({machine.name(), machine.region(), true, false,
-                         probe::extract_observations(node->observer->region_statuses()), false});
+                         probe::extract_observations(node->observer->region_statuses()), false,
+                         node->observer->network().connectivity});
     regions.push_back(machine.region());
   }
   if (verdicts_.count_votes(witnesses, regions, world_.now_us() / 1000))

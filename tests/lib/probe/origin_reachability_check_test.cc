@@ -21,18 +21,20 @@ TEST(OriginCheck, KnowsWhereAnOriginIs) {
     EXPECT_EQ(OriginReachabilityCheck::parse_origin_url(url), server) << url;
 }
 
-TEST(OriginCheck, AConnectionIsEnough) {
+TEST(OriginCheck, OnlyAnOriginThatHasAnsweredIsAReference) {
   const auto loop = test::make_loop();
-  const ListenSocket socket = std::move(*ListenSocket::open(*SocketAddress::parse("127.0.0.1:0")));
-  bool is_found = false;
-  OriginReachabilityCheck check(*loop, [&] { is_found = true; });
-  check.set_origins(
-      {"http://" + socket.address().to_string()},
-      std::make_shared<const OutboundAddressRules>(OutboundAddressRules::Options{.allows_loopback = true}));
-  EXPECT_FALSE(check.is_any_origin_reachable());
-  check.check_if_due();
-  ASSERT_TRUE(test::drive(*loop, [&] { return is_found; }));
-  EXPECT_TRUE(check.is_any_origin_reachable());
+  std::optional<ListenSocket> socket = std::move(*ListenSocket::open(*SocketAddress::parse("127.0.0.1:0")));
+  OriginReachabilityCheck check(*loop);
+  check.configure({"http://" + socket->address().to_string()}, Resolver::create(*loop, {}), 60'000);
+  EXPECT_TRUE(check.references().empty());
+  ASSERT_TRUE(test::drive(*loop, [&] {
+    check.discover_if_due();
+    return !check.references().empty();
+  }));
+  EXPECT_EQ(check.references()[0]->path.losses(), 0);
+  socket.reset();
+  check.check();
+  EXPECT_TRUE(test::drive(*loop, [&] { return check.references()[0]->path.losses() == 1; }));
 }
 
 class SilentNetwork final : public StreamConnector {
@@ -50,13 +52,12 @@ TEST(OriginCheck, MayEndWhileItAsks) {
   ManualClock clock;
   SilentNetwork network;
   const auto loop = EventLoop::create(clock, network).value();
-  OriginReachabilityCheck check(*loop, [] {});
-  check.set_origins({"http://origin.localhost"}, std::make_shared<const OutboundAddressRules>(
-                                                     OutboundAddressRules::Options{.allows_loopback = true}));
+  OriginReachabilityCheck check(*loop);
+  check.configure({"http://origin.localhost"}, Resolver::create(*loop, {}), 100);
   for (const int attempts : {2, 4}) {  // for each time two addresses
-    check.check_if_due();
     ASSERT_TRUE(test::drive(*loop, [&] {
       clock.advance_ms(50);
+      check.discover_if_due();
       return network.attempts == attempts;
     }));
     clock.advance_ms(OriginReachabilityCheck::kTimeoutMs);

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cmath>
 
 #include "config/fleet/origin_addresses.h"
 #include "edge/health/origin_reachability.h"
@@ -23,9 +24,9 @@ class Edge final : public Program {
     if (state == ProgramState::kUnconfigured) return;
     document_ = &fleet_document(environment.schedule, state == ProgramState::kOutdated);
     const control::HealthProbeSettings& probes = document_->probes;
-    observer_.configure(
-        probe::ObserverThread::Settings{probes.rules, config::origin_address_rules(machine.ip(), {}),
-                                        probes.region_addresses, probes.region_host_names, probes.sites});
+    observer_.configure(probe::ObserverThread::Settings{
+        probes.rules, config::origin_address_rules(machine.ip(), {}), probes.region_addresses,
+        probes.region_host_names, probes.sites, probes.origins});
   }
 
   void on_faults_changed() override {
@@ -81,11 +82,31 @@ class Edge final : public Program {
     condition_.failing_sites.clear();
     if (!has_clients || document_ == nullptr || environment_.cached_until_ms[host_] < network_.now_ms())
       return;
+    sample_clients(truth);
     const bool fails = truth.origin_fetch(host_) == Quality::kFailed;
     ++(fails || !truth.connects({host_, fleet_.origin, kOriginPort}) ? origin_failures_ : origin_answers_);
     if (!fails) return;
     for (const auto& site : *document_->probes.sites)
       condition_.failing_sites.push_back(site.host_hashes.front());
+  }
+
+  // Each sample is a response of ten segments, of which one is retransmitted if it or the last ACK is lost.
+  void sample_clients(const GroundTruth& truth) {
+    for (const Family family : fleet_.families) {
+      for (std::size_t i = 0; i < 4; ++i) {
+        const Flow flow{fleet_.clients, host_, fleet_.ports[i % fleet_.ports.size()], family};
+        if (!truth.connects(flow)) continue;
+        const auto passes = [&](Sender sender, std::size_t bytes) {
+          return 1 - environment_.schedule.impairment(flow, sender, bytes, network_.now_ms()).loss;
+        };
+        const double clean = std::pow(passes(Sender::kServer, kFullPacketBytes), 10) *
+                             passes(Sender::kClient, kSmallPacketBytes);
+        ++traffic_.requests;
+        ++traffic_.sampled[static_cast<std::size_t>(family)];
+        if (static_cast<double>(machine_.dice().below(1000)) >= clean * 1000)
+          ++traffic_.lossy[static_cast<std::size_t>(family)];
+      }
+    }
   }
 
   void tick() {
@@ -98,11 +119,11 @@ class Edge final : public Program {
     wire::EdgeStatusReport report;
     report.edge = machine_.name();
     report.region = machine_.region();
+    report.sent_ms = machine_.clock().wall_ms();
     report.started_ms = started_ms_;
-    const auto statuses = observer_.region_statuses();
-    if (!statuses) return report;
-    wire::ObserverHealthReport& view = report.health_view.emplace();
-    view.regions = probe::extract_observations(*statuses);
+    report.health_view = observer_.health_view();
+    if (!report.health_view) return report;
+    wire::ObserverHealthReport& view = *report.health_view;
     view.reaches_origin =
         origins_.sample_and_check_reachable(network_.now_ms(), origin_answers_, origin_failures_);
     view.next_report_within_ms = kReportIntervalMs;
@@ -154,6 +175,7 @@ class Edge final : public Program {
   wire::EdgeHealthHeader condition_;
   edge::OriginReachability origins_;
   std::uint64_t origin_answers_ = 0, origin_failures_ = 0;
+  health::ClientTraffic traffic_;
   std::string traced_view_;
   Timer tick_{*loop_, [this] { tick(); }};
   Timer report_soon_{*loop_, [this] { send_reports(); }};
@@ -162,7 +184,8 @@ class Edge final : public Program {
                                    .lost_requests = nullptr,
                                    .changed = [this] { report_soon_.arm(10); },
                                    .logger = logger(),
-                                   .loop = &*loop_}};
+                                   .loop = &*loop_,
+                                   .client_traffic = [this] { return traffic_; }}};
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include <filesystem>
 
+#include "control-plane/dns/control_heartbeat.h"
 #include "control-plane/dns/fleet_event_stream.h"
 #include "control-plane/dns/region_health_monitor.h"
 #include "control-plane/dns/saved_state.h"
@@ -26,7 +27,11 @@ class NameServer final : public Program {
              .is_leader_reachable = [this] { return stream_ != nullptr && stream_->is_leader_reachable(); },
              .changed = [this](auto verdicts) { zones_.set_input_and_rebuild(std::move(verdicts)); },
              .logger = logger(),
-             .platform = network_.make_platform(host, *loop_)})
+             .platform = network_.make_platform(host, *loop_),
+             .on_own_view_changed =
+                 [this] {
+                   if (heartbeat_ != nullptr) heartbeat_->send_soon();
+                 }})
             .value();
     const name_server::SavedControlPlaneState saved = name_server::read_saved_state(folder_).value();
     monitor_->set_leader_verdicts(saved.verdicts);
@@ -35,6 +40,9 @@ class NameServer final : public Program {
     if (!saved.fleet_config_text.empty()) set_fleet_config();
     stream_ =
         name_server::FleetEventStream::create(*loop_, *config.control, stream_callbacks(), logger()).value();
+    const auto make_report = [this] { return wire::NameServerReport{"", {}, {}, monitor_->health_report()}; };
+    heartbeat_ = name_server::ControlHeartbeat::create(*loop_, *config.control, make_report, [](const auto&) {
+                 }).value();
     finish_startup();
   }
   ~NameServer() override { environment_.answers[host_].clear(); }
@@ -108,6 +116,7 @@ class NameServer final : public Program {
                                   name_server::ZoneUpdater::BuildMode::kLoop};
   std::unique_ptr<name_server::RegionHealthMonitor> monitor_;
   std::unique_ptr<name_server::FleetEventStream> stream_;
+  std::unique_ptr<name_server::ControlHeartbeat> heartbeat_;
   Timer startup_{*loop_, [this] { finish_startup(); }};
 };
 

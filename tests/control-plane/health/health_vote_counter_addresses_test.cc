@@ -1,5 +1,3 @@
-#include "control-plane/health/fault_arbiter.h"
-
 #include <gmock/gmock.h>
 
 #include "control-plane/health/health_hysteresis.h"
@@ -80,23 +78,6 @@ TEST(OwnVerdicts, AFaultWithoutVotesEndsWithTheLeaders) {
       0);
   own.apply_leader_verdicts({});
   EXPECT_THAT(own.merge_with_leader_verdicts({}, true), testing::IsEmpty());
-}
-
-TEST(FaultArbiter, NameServersDecideWhenEdgesCannot) {
-  using VerdictList = std::vector<wire::RegionHealthVerdict>;
-  const RegionAddresses regions = {{"a", {"192.0.2.2", "2001:db8::2"}}, {"b", {"192.0.2.3", "2001:db8::3"}}};
-  const wire::RegionHealthVerdict a{"a", wire::RegionHealthState::kUp, {}, 0, {}, {kDeadAddress}};
-  const wire::RegionHealthVerdict b{
-      "b", wire::RegionHealthState::kUp, {}, 0, {}, {{"192.0.2.3", "", wire::AddressFaultState::kDead, ""}}};
-  const auto faults_of_a = [&](VerdictList in_force, const VerdictList& own) {
-    prefer_local_address_faults(in_force, own, regions);
-    return in_force.front().faults.size();
-  };
-  EXPECT_EQ(faults_of_a({a}, {}), 1U);
-  EXPECT_EQ(faults_of_a({a, b}, {b}), 0U) << "the regions accuse each other";
-  EXPECT_EQ(faults_of_a({a, b}, {a}), 1U);
-  EXPECT_EQ(faults_of_a({a, {"b", wire::RegionHealthState::kDead, {}, 0, {}}}, {}), 0U)
-      << "no edge observes a";
 }
 
 TEST(AddressSummary, AnObserverOfUnknownLocationAbstainsOnAFamilyThatNeverAnswered) {

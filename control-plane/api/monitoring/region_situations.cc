@@ -1,0 +1,57 @@
+#include "control-plane/api/monitoring/region_situations.h"
+
+#include "control-plane/steering/traffic_assignment.h"
+
+namespace meridian::control {
+
+std::vector<RegionSituation> RegionSituations::collect(const ClusterState& state,
+                                                       const std::map<std::string, RegionTotals>& totals,
+                                                       std::int64_t now_ms) {
+  // Reading the map takes milliseconds in a large fleet.
+  constexpr std::int64_t kReadIntervalMs = 5000;
+  if (now_ms >= next_read_ms_) {
+    next_read_ms_ = now_ms + kReadIntervalMs;
+    read_map(state);
+  }
+  std::vector<RegionSituation> all;
+  for (const RegionHealth& health : health_.health_by_region()) {
+    RegionSituation& region = all.emplace_back(planned_[health.name]);
+    const VerdictRecord* const kept =
+        health_.is_enabled() ? state.region_health_verdicts().find(health.name) : nullptr;
+    const auto sum = totals.find(health.name);
+    region.name = health.name;
+    region.is_up = kept == nullptr || kept->verdict.state == wire::RegionHealthState::kUp;
+    region.is_serving = health.edges > 0 && health.reporting_edges == health.edges &&
+                        (kept == nullptr || kept->verdict.faults.empty()) &&
+                        !state.steering_state().drains().contains(health.name);
+    region.is_voted_ill = health.count.state == wire::RegionHealthState::kIll;
+    region.lacks_edges = health.is_judged && !health.has_joined;
+    region.doubt = health.count.doubt;
+    region.rate = sum == totals.end() ? 0 : sum->second.requests_per_s;
+  }
+  return all;
+}
+
+void RegionSituations::read_map(const ClusterState& state) {
+  using steering::SteeringMap;
+  planned_.clear();
+  const auto& text = state.steering_state().steering_map_assembler().text();
+  if (!maps_.is_enabled() || text == nullptr) return;
+  const Result<SteeringMap> map = meridian::steering::parse_steering_map(*text);
+  const steering::SteeringSnapshot now = maps_.current_steering_inputs();
+  if (!map || map->regions().empty() || now.regions.empty()) return;
+  const std::size_t areas = geo::all_areas().size();
+  for (std::size_t area = 0; area < areas; ++area) {
+    for (const steering::RegionTrafficShare& share : map->region_shares(0, static_cast<geo::AreaId>(area)))
+      planned_[map->regions()[share.region].name].map_share +=
+          share.parts / static_cast<double>(areas * SteeringMap::kParts);
+  }
+  const steering::SteeringModel model(now);
+  const steering::TrafficAssignment plan(model, *map, std::vector<unsigned>(now.regions.size(), 100));
+  for (const steering::Region& region : now.regions) {
+    planned_[region.name].capacity = region.capacity;
+    planned_[region.name].planned_rate = plan.region_load(model.find_region(region.name).value_or(0));
+  }
+}
+
+}  // namespace meridian::control

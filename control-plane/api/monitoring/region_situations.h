@@ -1,0 +1,34 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "control-plane/cluster/region_totals.h"
+#include "control-plane/leader/health_controller.h"
+#include "control-plane/leader/steering_map_controller.h"
+#include "control-plane/problems/region_traffic_problems.h"
+
+namespace meridian::control {
+
+// Gathers the input of RegionTrafficProblems from the votes, the edges' reports and the logged steering map.
+class RegionSituations {
+ public:
+  RegionSituations(const HealthController& health, const SteeringMapController& maps)
+      : health_(health), maps_(maps) {}
+
+  std::vector<RegionSituation> collect(const ClusterState& state,
+                                       const std::map<std::string, RegionTotals>& totals,
+                                       std::int64_t now_ms);
+
+ private:
+  void read_map(const ClusterState& state);
+
+  const HealthController& health_;
+  const SteeringMapController& maps_;
+  std::map<std::string, RegionSituation> planned_;  // only the members that come from the map
+  std::int64_t next_read_ms_ = 0;
+};
+
+}  // namespace meridian::control

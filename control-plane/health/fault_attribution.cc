@@ -1,0 +1,178 @@
+#include "control-plane/health/fault_attribution.h"
+
+#include <algorithm>
+
+namespace meridian::control {
+namespace {
+
+using wire::Connectivity;
+using wire::PathState;
+
+const wire::HealthObservation* find_observation(const ObserverReport& observer, std::string_view region) {
+  const auto found = std::ranges::find(observer.observations, region, &wire::HealthObservation::region);
+  return found == observer.observations.end() ? nullptr : &*found;
+}
+
+Connectivity reported_connectivity(const ObserverReport& observer, FaultAttribution::Family family) {
+  if (!observer.connectivity) {
+    return observer.has_external_connectivity.value_or(observer.is_edge) ? Connectivity::kUnknown
+                                                                         : Connectivity::kIsolated;
+  }
+  const auto [worst, best] = std::ranges::minmax(*observer.connectivity);
+  const Connectivity of_both = worst == Connectivity::kClientsLosePackets ? worst : best;
+  const Connectivity found = family ? (*observer.connectivity)[*family] : of_both;
+  const bool has_lost_origins =
+      found == Connectivity::kUnknown && observer.has_external_connectivity == false;
+  return has_lost_origins ? Connectivity::kIsolated : found;
+}
+
+}  // namespace
+
+FaultAttribution::FaultAttribution(std::span<const ObserverReport> reports) {
+  for (const ObserverReport& report : reports) {
+    if (!report.is_late) observers_by_region_[report.region].push_back(&report);
+    for (const wire::HealthObservation& each : report.observations)
+      observations_by_target_[each.region].push_back({&report, &each});
+  }
+}
+
+Blame FaultAttribution::attribute(const ProbeResultWithObserver& failure, Family family) const {
+  const ObserverReport& observer = *failure.report;
+  const std::string& target = failure.observation->region;
+  const PathState path = path_state(*failure.observation, family);
+  // The network is not the cause if the error is in the answer, or if the next address answers.
+  if (path == PathState::kSteady) return Blame::kTarget;
+  const Connectivity own = connectivity(observer, target, family);
+  if (own == Connectivity::kClientsLosePackets) return Blame::kObserver;
+  // Packet loss looks the same from both ends, so it takes proof of the observer's network.
+  const bool is_credible = own >= (path == PathState::kLossy ? Connectivity::kGood : Connectivity::kUnknown);
+  const Defence defence = hear_target(failure, family);
+  if (defence.confirms || defence.connectivity == Connectivity::kClientsLosePackets) return Blame::kTarget;
+  if (!defence.connectivity)
+    return is_credible || observer.reaches_control_nodes ? Blame::kTarget : Blame::kUnknown;
+  const Connectivity theirs = *defence.connectivity;
+  if (own == Connectivity::kIsolated && theirs == Connectivity::kGood) return Blame::kObserver;
+  // If both ends have lost the origins, the origins are down.
+  const bool are_both_isolated =
+      std::max(own, theirs) == Connectivity::kIsolated && path != PathState::kLossy;
+  if (!defence.fails_too) return is_credible || are_both_isolated ? Blame::kTarget : Blame::kUnknown;
+  const bool lacks_family = theirs == Connectivity::kUnknown && defence.is_good_in_any_family;
+  if (own == Connectivity::kGood && (theirs == Connectivity::kIsolated || lacks_family))
+    return Blame::kTarget;
+  return std::min(own, theirs) >= Connectivity::kUnknown ? Blame::kPath : Blame::kUnknown;
+}
+
+FaultAttribution::Defence FaultAttribution::hear_target(const ProbeResultWithObserver& failure,
+                                                        Family family) const {
+  const std::string &target = failure.observation->region, &accuser = failure.report->region;
+  Defence defence;
+  if (target == accuser) return defence;
+  int failing_lead = 0;
+  for (const ObserverReport* const observer : observers_in(target)) {
+    const wire::HealthObservation* const inside = find_observation(*observer, target);
+    if (inside != nullptr && path_state(*inside, family) == PathState::kFailing) {
+      defence.confirms =
+          defence.confirms || connectivity(*observer, target, family) >= Connectivity::kUnknown;
+      continue;
+    }
+    if (observer->observations.empty()) continue;
+    const Connectivity found = connectivity(*observer, accuser, family);
+    defence.connectivity = std::max(found, defence.connectivity.value_or(found));
+    defence.is_good_in_any_family =
+        defence.is_good_in_any_family || reported_connectivity(*observer, {}) == Connectivity::kGood;
+    const wire::HealthObservation* const back = find_observation(*observer, accuser);
+    if (back == nullptr) continue;
+    const PathState path = path_state(*back, family);
+    // A closed port in one direction does not explain the failure of all ports in the other.
+    const bool is_milder =
+        !family && path == PathState::kFailing && back->state == wire::RegionHealthState::kUp;
+    if (path >= PathState::kLossy && !is_milder) ++failing_lead;
+    if (path == PathState::kSteady) --failing_lead;
+  }
+  defence.fails_too = failing_lead > 0;
+  return defence;
+}
+
+// Rates the observer's network by everything except its probes of `target`.
+Connectivity FaultAttribution::connectivity(const ObserverReport& observer, std::string_view target,
+                                            Family family) const {
+  int reached = 0, missed = 0, missed_alone = 0;
+  for (const wire::HealthObservation& each : observer.observations) {
+    if (each.region == target || each.region == observer.region) continue;
+    const PathState path = path_state(each, family);
+    if (path == PathState::kSteady) ++reached;
+    if (path < PathState::kLossy) continue;
+    ++missed;
+    if (is_reached_by_others(each.region, observer.region, family)) ++missed_alone;
+  }
+  const Connectivity measured = measured_connectivity(observer, family);
+  if (missed_alone > reached) return std::min(measured, Connectivity::kIsolated);
+  // An older release calls a region up until several probes have failed, so it cannot prove its network.
+  if (!observer.connectivity) return measured;
+  // One of the regions that an observer of unknown location reaches may be its own.
+  if (reached > (observer.is_located ? 0 : 1)) return Connectivity::kGood;
+  // Without other evidence, one fault at the observer is more likely than one in every other region.
+  const bool uses_origins = !family && observer.is_edge && observer.has_external_connectivity == true;
+  return measured == Connectivity::kUnknown && missed > 0 && !uses_origins ? Connectivity::kIsolated
+                                                                           : measured;
+}
+
+// The observers of a region share an uplink, and only its edges have clients.
+Connectivity FaultAttribution::measured_connectivity(const ObserverReport& observer, Family family) const {
+  const Connectivity own = reported_connectivity(observer, family);
+  int edges = 0, lossy = 0, impaired = 0;
+  for (const ObserverReport* const other : observers_in(observer.region)) {
+    if (!other->is_edge || other->observations.empty()) continue;
+    const Connectivity found = reported_connectivity(*other, family);
+    ++edges;
+    lossy += found == Connectivity::kClientsLosePackets ? 1 : 0;
+    impaired += found < Connectivity::kUnknown ? 1 : 0;
+  }
+  if (2 * lossy > edges) return Connectivity::kClientsLosePackets;
+  return own == Connectivity::kUnknown && impaired > 0 && 2 * impaired >= edges ? Connectivity::kIsolated
+                                                                                : own;
+}
+
+// Returns true if most probes from outside `region` and `without` reach `region`.
+bool FaultAttribution::is_reached_by_others(std::string_view region, std::string_view without,
+                                            Family family) const {
+  int yes = 0, no = 0;
+  for (const ProbeResultWithObserver& each : observations_of(region)) {
+    if (each.report->region == without || each.report->region == region || each.report->is_late) continue;
+    const PathState path = path_state(*each.observation, family);
+    if (path != PathState::kUnknown) ++(path == PathState::kSteady ? yes : no);
+  }
+  if (yes + no > 0) return yes >= no;
+  return std::ranges::any_of(observers_in(region), &ObserverReport::is_edge);
+}
+
+bool FaultAttribution::may_object(std::string_view region) const {
+  return std::ranges::any_of(observers_in(region), [&](const ObserverReport* observer) {
+    const wire::HealthObservation* const inside = find_observation(*observer, region);
+    return inside == nullptr || path_state(*inside, {}) != PathState::kFailing;
+  });
+}
+
+PathState FaultAttribution::path_state(const wire::HealthObservation& seen, Family family) {
+  if (!seen.paths) {
+    constexpr PathState kByState[] = {PathState::kSteady, PathState::kChanging, PathState::kFailing};
+    return kByState[static_cast<std::size_t>(seen.state)];
+  }
+  if (family) return (*seen.paths)[*family];
+  const auto [best, worst] = std::ranges::minmax(*seen.paths);
+  return best == PathState::kUnknown ? worst : best;
+}
+
+const std::vector<ProbeResultWithObserver>& FaultAttribution::observations_of(std::string_view region) const {
+  static const std::vector<ProbeResultWithObserver> kNone;
+  const auto found = observations_by_target_.find(region);
+  return found == observations_by_target_.end() ? kNone : found->second;
+}
+
+const std::vector<const ObserverReport*>& FaultAttribution::observers_in(std::string_view region) const {
+  static const std::vector<const ObserverReport*> kNone;
+  const auto found = observers_by_region_.find(region);
+  return found == observers_by_region_.end() ? kNone : found->second;
+}
+
+}  // namespace meridian::control

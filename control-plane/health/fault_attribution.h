@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "control-plane/health/observer_report.h"
+
+namespace meridian::control {
+
+// The party that a failed probe is attributed to.
+enum class Blame : std::uint8_t {
+  kTarget,
+  kPath,  // both ends fail each other, and reach everything else
+  kObserver,
+  kUnknown,
+};
+
+// Decides whose fault a failed probe is, by comparing how well the two ends reach third parties
+// (docs/internals/health-voting.md). Must not outlive the reports.
+class FaultAttribution {
+ public:
+  // An index into wire::ByFamily, or nullopt for a probe of a whole region.
+  using Family = std::optional<std::size_t>;
+
+  explicit FaultAttribution(std::span<const ObserverReport> reports);
+
+  Blame attribute(const ProbeResultWithObserver& failure, Family family) const;
+  // Returns true if the region's own observers may yet show that a failure is not its fault.
+  bool may_object(std::string_view region) const;
+  const std::vector<ProbeResultWithObserver>& observations_of(std::string_view region) const;
+  static wire::PathState path_state(const wire::HealthObservation& seen, Family family);
+
+ private:
+  struct Defence {
+    std::optional<wire::Connectivity> connectivity;  // nullopt if no observer of the region reports
+    bool confirms = false;                           // the failure also shows from inside the region
+    bool fails_too = false;                          // its probes in the opposite direction fail
+    bool is_good_in_any_family = false;
+  };
+  Defence hear_target(const ProbeResultWithObserver& failure, Family family) const;
+  wire::Connectivity connectivity(const ObserverReport& observer, std::string_view target,
+                                  Family family) const;
+  wire::Connectivity measured_connectivity(const ObserverReport& observer, Family family) const;
+  bool is_reached_by_others(std::string_view region, std::string_view without, Family family) const;
+  const std::vector<const ObserverReport*>& observers_in(std::string_view region) const;
+
+  std::map<std::string_view, std::vector<ProbeResultWithObserver>> observations_by_target_;
+  std::map<std::string_view, std::vector<const ObserverReport*>> observers_by_region_;  // without late ones
+};
+
+}  // namespace meridian::control

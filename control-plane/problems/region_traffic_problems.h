@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "control-plane/problems/fleet_problem.h"
+
+namespace meridian::control {
+
+// The votes on a region, its traffic, and its part in the steering map. Rates are in requests/s.
+struct RegionSituation {
+  std::string name;
+  bool is_up = true;         // by its verdict
+  bool is_serving = true;    // all its edges report, no address has a fault, and it is not drained
+  bool lacks_edges = false;  // DNS could send clients to it, but no edge has joined
+  bool is_voted_ill = false;
+  std::string doubt = {};  // see VoteTally
+  double rate = 0;
+  double map_share = 0;  // the share of all areas that the map sends to it
+  double planned_rate = 0;
+  double capacity = 0;  // 0 means no limit
+};
+
+// Finds the problems of regions that move no client: doubts, vanished traffic and overload. The caller
+// supplies monotonic time.
+class RegionTrafficProblems {
+ public:
+  // Votes arrive one by one, so a doubt is reported only after this time. It ends after the same time.
+  static constexpr std::int64_t kConfirmMs = 5000;
+
+  std::vector<FleetProblem> detect(const std::vector<RegionSituation>& regions, std::int64_t now_ms);
+
+ private:
+  struct Episode {
+    std::int64_t first_ms = 0, last_ms = INT64_MIN;
+    bool update_and_confirm(bool is_present, std::int64_t now_ms);
+  };
+  struct History {
+    Episode doubt, illness, silence;
+    std::string last_doubt;
+    double usual_rate = 0, usual_share = 0;
+    std::int64_t busy_ms = 0;  // for how long the region has had traffic
+  };
+  static bool has_traffic_vanished(const RegionSituation& region, std::int64_t elapsed_ms, History& history);
+
+  std::map<std::string, History> histories_;
+  std::int64_t last_ms_ = 0;
+};
+
+}  // namespace meridian::control

@@ -1,0 +1,60 @@
+#include "control-plane/steering/brief_outage.h"
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+namespace meridian::control::steering {
+
+// Returns true if a region is up for the first time, and a map from scratch would disturb no ramp and no
+// cache.
+bool BriefOutageTracker::has_idle_fleet_grown(const SteeringMap& last, const SteeringSnapshot& now,
+                                              const EdgesByRegion& edges) {
+  constexpr double kMaxIdleRate = 10;
+  bool has_grown = false;
+  for (const Region& region : now.regions) {
+    if (region.health == RegionHealthState::kUp)
+      has_grown = unstarted_.erase(region.name) > 0 || has_grown;
+    else if (edges(region.name) == Edges::kNone)
+      unstarted_.insert(region.name);
+  }
+  double rate = 0;
+  for (const SiteClass& each : now.classes)
+    rate = std::accumulate(each.demand.begin(), each.demand.end(), rate);
+  return has_grown && rate < kMaxIdleRate &&
+         std::ranges::all_of(last.regions(),
+                             [](const SteeringMap::Region& each) { return each.back_ms == 0; });
+}
+
+BriefOutageTracker::SharedMap BriefOutageTracker::choose_previous_map(const SharedMap& last,
+                                                                      const SteeringSnapshot& now,
+                                                                      const EdgesByRegion& edges) {
+  constexpr std::int64_t kMaxTtls = 3, kMaxOutageMs = 15'000;
+  const std::int64_t elapsed_ms = now.now_ms - outage_ms_;
+  if (last == nullptr || elapsed_ms < 0 || elapsed_ms > std::min(kMaxTtls * now.ttl_ms, kMaxOutageMs))
+    before_outage_ = nullptr;
+  if (last == nullptr) return last;
+  if (has_idle_fleet_grown(*last, now, edges)) {
+    before_outage_ = nullptr;
+    return std::make_shared<const SteeringMap>();
+  }
+  const auto is_excluded = [](const SteeringMap& map, const Region& region) {
+    const auto index = map.find_region_index(region.name);
+    return index && map.regions()[*index].is_excluded;
+  };
+  const SharedMap before = before_outage_ != nullptr ? std::exchange(before_outage_, nullptr) : last;
+  bool is_over = true;
+  for (const Region& region : now.regions) {
+    const bool is_up = region.health == RegionHealthState::kUp;
+    if (is_excluded(*before, region) || (is_up && !is_excluded(*last, region))) continue;
+    if (region.relapses > 0 || region.draining || region.health == RegionHealthState::kIll) return last;
+    is_over = is_over && is_up;
+    if (is_up && edges(region.name) != Edges::kJustStarted) return last;
+  }
+  if (is_over) return before;
+  if (before == last) outage_ms_ = now.now_ms;
+  before_outage_ = before;
+  return last;
+}
+
+}  // namespace meridian::control::steering

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "control-plane/steering/snapshot.h"
+
+namespace meridian::control::steering {
+
+// Undoes the failover for a brief outage in which a region's edges restart. Many of the region's clients have
+// not even left, and a ramp would put them on the region that restarts next. Also spares a new fleet the
+// ramps of regions whose first edges join late.
+class BriefOutageTracker {
+ public:
+  using SharedMap = std::shared_ptr<const SteeringMap>;
+
+  enum class Edges : std::uint8_t { kNone, kJustStarted, kOther };
+  using EdgesByRegion = std::function<Edges(const std::string& region)>;
+
+  // Returns the map from which the next one is computed: `last`, which may be nullptr, or the one from before
+  // an outage that has just ended.
+  SharedMap choose_previous_map(const SharedMap& last, const SteeringSnapshot& now,
+                                const EdgesByRegion& edges);
+
+ private:
+  bool has_idle_fleet_grown(const SteeringMap& last, const SteeringSnapshot& now, const EdgesByRegion& edges);
+
+  std::set<std::string> unstarted_;  // regions that have been down since they had no edges
+  SharedMap before_outage_;
+  std::int64_t outage_ms_ = 0;
+};
+
+}  // namespace meridian::control::steering

@@ -1,0 +1,98 @@
+#include "edge/worker/client_loss_sampler.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "lib/net/routed_network.h"
+
+namespace meridian::edge {
+
+void ClientLossTotals::add_observer(const SocketAddress& peer, std::int64_t now_ms) {
+  const std::string ip = peer.ip();
+  const MutexLock lock(mutex_);
+  observers_[ip] = now_ms;
+  if (observers_.size() > kMaxObservers)
+    observers_.erase(std::ranges::min_element(observers_, {}, [](const auto& each) { return each.second; }));
+}
+
+bool ClientLossTotals::should_sample(const SocketAddress& peer) const {
+  const std::string ip = peer.ip();
+  const MutexLock lock(mutex_);
+  return !observers_.empty() && !observers_.contains(ip);
+}
+
+void ClientLossTotals::add_sample(const SocketAddress& peer, bool is_lossy) {
+  const std::size_t family = extract_embedded_ipv4(peer).family() == AF_INET6 ? 1 : 0;
+  const MutexLock lock(mutex_);
+  ++totals_.sampled[family];
+  totals_.lossy[family] += is_lossy ? 1 : 0;
+}
+
+health::ClientTraffic ClientLossTotals::totals() const {
+  const MutexLock lock(mutex_);
+  return totals_;
+}
+
+ClientLossSampler::~ClientLossSampler() {
+  for (Slot& slot : slots_) release(slot);
+}
+
+void ClientLossSampler::release(Slot& slot) {
+  if (slot.fd >= 0) ::close(slot.fd);
+  slot = {};
+}
+
+void ClientLossSampler::on_accepted(http::ServerConnection& connection, const Stream& stream) {
+  if (loop_.now_ms() < next_admission_ms_) return;
+  // A connection that is passed over must not take the turn of the next client.
+  next_admission_ms_ = loop_.now_ms() + kAdmitIntervalMs / 10;
+  if (!totals_.should_sample(stream.peer_address())) return;
+  // A peer in the edge's own network, such as a load balancer, does not use the uplink.
+  if (routed_network_of(stream.local_address()).contains(stream.peer_address())) return;
+  next_admission_ms_ = loop_.now_ms() + kAdmitIntervalMs;
+  const auto free = std::ranges::find(slots_, nullptr, &Slot::connection);
+  Slot& slot = free != slots_.end() ? *free : slots_[next_slot_++ % slots_.size()];
+  release(slot);
+  slot = {&connection, ::fcntl(stream.fd(), F_DUPFD_CLOEXEC, 0), stream.peer_address()};
+  if (!timer_.is_armed()) timer_.arm(kSampleIntervalMs);
+}
+
+void ClientLossSampler::on_replaced(const http::ServerConnection& old, http::ServerConnection& chosen) {
+  for (Slot& slot : slots_) {
+    if (slot.connection == &old) slot.connection = &chosen;
+  }
+}
+
+void ClientLossSampler::on_closed(const http::ServerConnection& connection) {
+  for (Slot& slot : slots_) {
+    if (slot.connection != &connection) continue;
+    sample(slot);
+    release(slot);
+  }
+}
+
+void ClientLossSampler::sample(Slot& slot) {
+  const Stream* const stream = slot.connection->tcp_stream();
+  // A peer with a certificate is probably another edge.
+  if (stream != nullptr && stream->tls_info() != nullptr && stream->tls_info()->client_verified)
+    return release(slot);
+  const TcpSegmentCounts now = tcp_segment_counts(slot.fd);
+  if (now.sent <= slot.counted.sent) return;
+  const std::uint64_t retransmitted = now.retransmitted - slot.counted.retransmitted;
+  // An observer's first connection is recognized only by its request.
+  if (totals_.should_sample(slot.peer))
+    totals_.add_sample(slot.peer, 20 * retransmitted >= now.sent - slot.counted.sent);
+  slot.counted = now;
+}
+
+void ClientLossSampler::sample_all() {
+  for (Slot& slot : slots_) {
+    if (slot.connection == nullptr) continue;
+    sample(slot);
+    timer_.arm(kSampleIntervalMs);
+  }
+}
+
+}  // namespace meridian::edge

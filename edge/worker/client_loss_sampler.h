@@ -1,0 +1,73 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "lib/base/mutex.h"
+#include "lib/health/client_evidence.h"
+#include "lib/http/endpoints/server.h"
+#include "lib/net/loop/event_loop.h"
+#include "lib/net/socket/tcp_path.h"
+
+namespace meridian::edge {
+
+// The samples of all workers. Leaves out the fleet's observers: their connections suffer from a fault at
+// either end, so they cannot tell where it is. Thread-safe.
+class ClientLossTotals {
+ public:
+  void add_observer(const SocketAddress& peer, std::int64_t now_ms) EXCLUDES(mutex_);
+  // Returns false for an observer, and for everybody while nobody observes this edge.
+  bool should_sample(const SocketAddress& peer) const EXCLUDES(mutex_);
+  void add_sample(const SocketAddress& peer, bool is_lossy) EXCLUDES(mutex_);
+  health::ClientTraffic totals() const EXCLUDES(mutex_);
+
+ private:
+  static constexpr std::size_t kMaxObservers = 256;
+
+  // Guards both members. Held for one lookup by each probe and each sample.
+  mutable Mutex mutex_;
+  std::map<std::string, std::int64_t> observers_
+      GUARDED_BY(mutex_);  // the time of the last probe, by address
+  health::ClientTraffic totals_ GUARDED_BY(mutex_);
+};
+
+// Reads the kernel's retransmission counters for a few of a worker's client connections, once a second and
+// when they close. Requests are not involved.
+class ClientLossSampler {
+ public:
+  ClientLossSampler(EventLoop& loop, ClientLossTotals& totals)
+      : loop_(loop), totals_(totals), timer_(loop, [this] { sample_all(); }) {}
+  ~ClientLossSampler();
+  ClientLossSampler(const ClientLossSampler&) = delete;
+  ClientLossSampler& operator=(const ClientLossSampler&) = delete;
+
+  void on_probe(const SocketAddress& peer) { totals_.add_observer(peer, loop_.now_ms()); }
+  // `stream` belongs to `connection`.
+  void on_accepted(http::ServerConnection& connection, const Stream& stream);
+  void on_replaced(const http::ServerConnection& old, http::ServerConnection& chosen);
+  // Call before any accepted connection is destroyed.
+  void on_closed(const http::ServerConnection& connection);
+
+ private:
+  static constexpr std::int64_t kAdmitIntervalMs = 250, kSampleIntervalMs = 1000;
+  struct Slot {
+    http::ServerConnection* connection = nullptr;
+    int fd = -1;  // a duplicate, because the connection closes its own before on_closed()
+    SocketAddress peer = {};
+    TcpSegmentCounts counted = {};
+  };
+  void sample(Slot& slot);
+  static void release(Slot& slot);
+  void sample_all();
+
+  EventLoop& loop_;
+  ClientLossTotals& totals_;
+  std::array<Slot, 8> slots_ = {};
+  std::size_t next_slot_ = 0;
+  std::int64_t next_admission_ms_ = 0;
+  Timer timer_;
+};
+
+}  // namespace meridian::edge

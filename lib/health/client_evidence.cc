@@ -1,0 +1,49 @@
+#include "lib/health/client_evidence.h"
+
+#include <bit>
+
+namespace meridian::health {
+namespace {
+
+constexpr std::size_t kClientWindowSeconds = 10;
+constexpr std::uint64_t kMinClientSamples = 4;
+// Bounds of the share of lossy samples, above the usual share.
+constexpr double kMinLossyExcess = 0.3, kMaxCleanExcess = 0.1;
+constexpr double kUsualLossSeconds = 120;
+constexpr int kMinBusySeconds = 6;
+
+}  // namespace
+
+void ClientEvidence::record(const ClientTraffic& totals, bool is_incident) {
+  const bool is_busy = !window_.empty() && totals.requests > window_.back().requests;
+  busy_seconds_ = static_cast<std::uint16_t>(busy_seconds_ << 1 | (is_busy ? 1 : 0));
+  if (is_incident != is_incident_) {
+    is_incident_ = is_incident;
+    // The first probe fails a few seconds after the fault.
+    was_busy_ = std::popcount(busy_seconds_) >= kMinBusySeconds && (busy_seconds_ & 0x3f) != 0;
+    window_.clear();
+    for (Family& family : families_) family.connectivity = wire::Connectivity::kUnknown;
+  }
+  window_.push_back(totals);
+  if (window_.size() > kClientWindowSeconds + 1) window_.pop_front();
+  for (std::size_t i = 0; i < families_.size(); ++i) {
+    const std::uint64_t sampled = totals.sampled[i] - window_.front().sampled[i];
+    if (sampled < kMinClientSamples) continue;
+    const auto lossy = static_cast<double>(totals.lossy[i] - window_.front().lossy[i]);
+    Family& family = families_[i];
+    const double excess = lossy / static_cast<double>(sampled) - family.usual_loss;
+    if (!is_incident)
+      family.usual_loss += excess / kUsualLossSeconds;
+    else if (excess >= kMinLossyExcess)
+      family.connectivity = wire::Connectivity::kClientsLosePackets;
+    else if (excess <= kMaxCleanExcess && sampled >= 2 * kMinClientSamples)
+      family.connectivity = wire::Connectivity::kGood;
+  }
+}
+
+// One busy second proves nothing, because the requests of lost clients are counted when they time out.
+bool ClientEvidence::have_clients_vanished() const {
+  return is_incident_ && was_busy_ && std::popcount(busy_seconds_ & 0xfU) <= 1;
+}
+
+}  // namespace meridian::health

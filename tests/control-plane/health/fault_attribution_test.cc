@@ -1,0 +1,104 @@
+#include "control-plane/health/fault_attribution.h"
+
+#include <gmock/gmock.h>
+
+#include "control-plane/health/health_hysteresis.h"
+
+namespace meridian::control {
+namespace {
+
+using Rating = wire::Connectivity;
+using Path = wire::PathState;
+using Health = wire::RegionHealthState;
+
+wire::HealthObservation probe_of(const std::string& region, Path path) {
+  const Health state = path == Path::kSteady  ? Health::kUp
+                       : path == Path::kLossy ? Health::kIll
+                                              : Health::kDead;
+  return {region, state, "no answer", std::vector<wire::AddressFault>(), {}, wire::ByFamily<Path>{path}};
+}
+
+ObserverReport rated_edge(const std::string& region, Rating rating,
+                          std::vector<wire::HealthObservation> seen) {
+  return {region + "-1",
+          region,
+          std::nullopt,
+          false,
+          std::move(seen),
+          true,
+          wire::ByFamily<Rating>{rating, rating}};
+}
+
+TEST(FaultAttribution, OfTwoRegionsThatFailEachOtherOnlyTheWorseIsBlamed) {
+  const auto ratings = {Rating::kClientsLosePackets, Rating::kIsolated, Rating::kUnknown, Rating::kGood};
+  for (const Path path : {Path::kLossy, Path::kFailing}) {
+    for (const Rating eu : ratings) {
+      for (const Rating us : ratings) {
+        const std::vector reports = {rated_edge("eu", eu, {probe_of("us", path)}),
+                                     rated_edge("us", us, {probe_of("eu", path)})};
+        const VoteTally count = HealthVoteCounter(reports).tally_votes_on_region("us");
+        const bool is_proven = us < eu && (us == Rating::kClientsLosePackets ||
+                                           (us == Rating::kIsolated && eu == Rating::kGood));
+        EXPECT_EQ(count.finds_failure(), is_proven);
+        EXPECT_TRUE(eu != us || eu == Rating::kClientsLosePackets || !count.doubt.empty());
+      }
+    }
+  }
+}
+
+TEST(FaultAttribution, ANameServerThatReachesOnlyOneRegionNeedsAnOrigin) {
+  for (const Rating rating : {Rating::kIsolated, Rating::kUnknown, Rating::kGood}) {
+    const wire::ObserverHealthReport view{
+        500,
+        1,
+        std::nullopt,
+        {probe_of("ap", Path::kFailing), probe_of("eu", Path::kFailing), probe_of("us", Path::kSteady)},
+        wire::ObserverNetwork{{rating, rating}}};
+    const std::vector reports = {make_node_report("ns", "ns", view, 0).value_or(ObserverReport())};
+    EXPECT_EQ(HealthVoteCounter(reports).tally_votes_on_region("eu").finds_failure(),
+              rating == Rating::kGood);
+  }
+}
+
+TEST(FaultAttribution, OnlyANameServerKnownToBeOutsideRefutesAnEdge) {
+  for (const auto& location : std::vector<std::optional<std::string>>{std::nullopt, "us", ""}) {
+    wire::ObserverHealthReport view{500, 1, std::nullopt, {probe_of("us", Path::kSteady)}};
+    view.network = wire::ObserverNetwork{.location = location};
+    std::string text;
+    wire::JsonWriter writer(text);
+    write(view, writer);
+    ASSERT_EQ(wire::parse_health_view(*wire::Json::parse(text)).value(), view);
+    const std::vector reports = {rated_edge("eu", Rating::kGood, {probe_of("us", Path::kFailing)}),
+                                 make_node_report("ns", "ns", view, 0).value_or(ObserverReport())};
+    EXPECT_EQ(HealthVoteCounter(reports).tally_votes_on_region("us").finds_failure(), location != "");
+  }
+}
+
+// Returns the relapses of a region after `outages` outages of 3 s.
+std::uint64_t relapses_after(std::int64_t outages, std::int64_t period_ms) {
+  HealthHysteresis hysteresis(1000, 0);
+  wire::RegionHealthVerdict verdict;
+  std::int64_t since_ms = -HealthHysteresis::kRelapseMs;
+  for (std::int64_t now_ms = 0; now_ms < outages * period_ms; now_ms += 200) {
+    VoteTally count;
+    count.is_inconclusive = false;
+    count.is_conclusive = true;
+    count.state = now_ms % period_ms < 3000 ? Health::kDead : Health::kUp;
+    if (const auto changed =
+            hysteresis.verdict_if_changed("eu", &verdict, now_ms - since_ms, count, now_ms)) {
+      verdict = *changed;
+      since_ms = now_ms;
+    }
+  }
+  return verdict.relapses;
+}
+
+TEST(RestartAllowance, RestartsAreNoRelapsesButFlappingAndCrashLoopsAre) {
+  EXPECT_EQ(relapses_after(3, 23'000), 0U);
+  EXPECT_EQ(relapses_after(6, 180'000), 0U);
+  EXPECT_GT(relapses_after(2, 10'000), 0U);
+  EXPECT_GT(relapses_after(5, 23'000), 0U);
+}
+
+}  // namespace
+}  // namespace meridian::control

@@ -1,0 +1,64 @@
+#include "control-plane/problems/region_traffic_problems.h"
+
+#include <gmock/gmock.h>
+
+namespace meridian::control {
+namespace {
+
+class RegionTrafficProblemsTest : public testing::Test {
+ protected:
+  void SetUp() override { ASSERT_EQ(problems_after(60), ""); }
+  std::string problems_after(int seconds) {
+    std::string text;
+    for (int i = 0; i < seconds; ++i) {
+      text.clear();
+      for (const FleetProblem& each : detector_.detect({eu_, us_}, now_ms_ += 1000))
+        text += each.kind + " " + each.subject + (each.is_notice() ? " (notice);" : ";");
+    }
+    return text;
+  }
+
+  RegionSituation eu_{.name = "eu", .rate = 50, .map_share = 0.5},
+      us_{.name = "us", .rate = 50, .map_share = 0.5};
+  RegionTrafficProblems detector_;
+  std::int64_t now_ms_ = 0;
+};
+
+TEST_F(RegionTrafficProblemsTest, VanishedTrafficIsReportedUntilItReturns) {
+  us_.rate = 0;
+  EXPECT_EQ(problems_after(7), "traffic-vanished us;");
+  EXPECT_EQ(problems_after(3600), "traffic-vanished us;");
+  us_.rate = 50;
+  EXPECT_EQ(problems_after(1), "");
+}
+
+TEST_F(RegionTrafficProblemsTest, TrafficThatTheMapTookAwayIsNoProblem) {
+  us_.rate = us_.map_share = 0;
+  EXPECT_EQ(problems_after(30), "");
+  us_.map_share = 0.5;
+  EXPECT_EQ(problems_after(30), "");
+}
+
+TEST_F(RegionTrafficProblemsTest, TrafficThatStopsEverywhereIsANotice) {
+  eu_.rate = us_.rate = 0;
+  EXPECT_EQ(problems_after(7), "traffic-vanished eu (notice);traffic-vanished us (notice);");
+}
+
+TEST_F(RegionTrafficProblemsTest, OnlyALastingDoubtIsReported) {
+  us_.doubt = "eu-1: no answer";
+  EXPECT_EQ(problems_after(3), "");
+  EXPECT_EQ(problems_after(4), "region-in-doubt us;");
+  us_.doubt.clear();
+  EXPECT_EQ(problems_after(7), "");
+}
+
+TEST_F(RegionTrafficProblemsTest, ASaturatedSurvivorIsListed) {
+  eu_.is_up = false;
+  us_.is_voted_ill = true;
+  us_.capacity = 100;
+  us_.planned_rate = 120;
+  EXPECT_EQ(problems_after(7), "region-ill us;region-over-capacity us;");
+}
+
+}  // namespace
+}  // namespace meridian::control

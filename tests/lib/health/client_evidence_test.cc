@@ -1,0 +1,45 @@
+#include "lib/health/client_evidence.h"
+
+#include <gtest/gtest.h>
+
+namespace meridian::health {
+namespace {
+
+class ClientEvidenceTest : public testing::Test {
+ protected:
+  wire::Connectivity run(int seconds, std::uint64_t sampled, std::uint64_t lossy, bool is_incident) {
+    for (int i = 0; i < seconds; ++i) {
+      totals_.requests += sampled;
+      totals_.sampled[0] += sampled;
+      totals_.lossy[0] += lossy;
+      evidence_.record(totals_, is_incident);
+    }
+    return evidence_.connectivity(0);
+  }
+  ClientTraffic totals_;
+  ClientEvidence evidence_;
+};
+
+TEST_F(ClientEvidenceTest, LossIsRememberedAfterTheClientsHaveLeft) {
+  run(20, 4, 0, false);
+  EXPECT_EQ(run(3, 4, 2, true), wire::Connectivity::kClientsLosePackets);
+  EXPECT_EQ(run(60, 0, 0, true), wire::Connectivity::kClientsLosePackets);
+  EXPECT_EQ(evidence_.connectivity(1), wire::Connectivity::kUnknown);
+  EXPECT_EQ(run(1, 0, 0, false), wire::Connectivity::kUnknown);
+}
+
+TEST_F(ClientEvidenceTest, UsualLossIsNoFault) {
+  run(600, 4, 2, false);
+  EXPECT_EQ(run(5, 4, 2, true), wire::Connectivity::kGood);
+}
+
+TEST_F(ClientEvidenceTest, OnlyTheClientsOfABusyEdgeCanVanish) {
+  for (const std::uint64_t rate : {0U, 1U}) {
+    run(20, rate, 0, false);
+    run(4, 0, 0, true);
+    EXPECT_EQ(evidence_.have_clients_vanished(), rate > 0);
+  }
+}
+
+}  // namespace
+}  // namespace meridian::health
