@@ -52,14 +52,20 @@ class FaultGenerator {
 
   void draw_service(const LabDeployment::Region& region, NetworkFault& fault) {
     constexpr std::uint16_t kDns = 53, kControl = 7400, kPeers = 7443, kGossip = 7453;
+    const bool is_of_clients = fault.towards == std::vector<std::string>{"clients"};
+    if (!is_of_clients && one_in(10)) {
+      // The lab uses only IPv4 on these ports.
+      fault.ports = {pick<std::uint16_t>({kControl, kPeers, kGossip})};
+      return;
+    }
     if (one_in(3)) {
-      fault.ports = {one_in(3) ? pick<std::uint16_t>({kDns, kControl, kPeers, kGossip}) : setup_.client_port};
+      fault.ports = {region.has_name_server && one_in(5) ? kDns : setup_.client_port};
     } else if (one_in(3)) {
       fault.protocol = one_in(3) ? NetworkFault::Protocol::kUdp : NetworkFault::Protocol::kTcp;
     } else if (fault.direction == NetworkFault::Direction::kIn && one_in(2)) {
       std::vector servers = {NetworkFault::Servers::kEdges, NetworkFault::Servers::kFirstEdge};
       if (region.has_name_server) servers.push_back(NetworkFault::Servers::kNameServers);
-      if (region.has_control) servers.push_back(NetworkFault::Servers::kControl);
+      if (region.has_control && !is_of_clients) servers.push_back(NetworkFault::Servers::kControl);
       fault.at = pick(servers);
     }
     if (region.has_ipv4 && region.has_ipv6 && one_in(4))
