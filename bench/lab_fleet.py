@@ -86,7 +86,7 @@ class Fleet:
         """Runs the command line tool in a region, as an administrator."""
         done = subprocess.run([self.state / "at", region, "meridian", *words], capture_output=True, text=True, check=False)
         if done.returncode != 0:
-            raise harness.BenchError(f"meridian {' '.join(words)} failed: {done.stderr}")
+            raise harness.BenchError(f"meridian {' '.join(words[:5])} failed: {done.stderr}")
         return done.stdout
 
     def _ask(self, node: dict, path: str) -> tuple[int, str]:

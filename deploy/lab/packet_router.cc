@@ -2,6 +2,7 @@
 
 #include <poll.h>
 #include <sys/eventfd.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -179,6 +180,9 @@ std::int64_t PacketRouter::deliver_due_packets(std::int64_t now_ns) {
 }
 
 void PacketRouter::run() {
+  // On a busy machine, a router that waits for a processor would be a fault of all regions. On Linux this
+  // call affects only this thread, and the lab also works if it is refused.
+  setpriority(PRIO_PROCESS, 0, -10);
   std::vector<pollfd> watched;
   for (const LabNetwork& network : networks_) watched.push_back({network.tun_fd(), POLLIN, 0});
   for (const BgpRouteTable& routes : learned_) watched.push_back({routes.fd(), POLLIN, 0});

@@ -105,8 +105,7 @@ std::string format_sites_without_region(const control::steering::SteeringSnapsho
   const std::vector<std::string> sites = find_sites_without_region(snapshot);
   if (sites.empty()) return "";
   return "\n" + control::steering::describe_sites_without_region(sites) +
-         ".\nEvery region that may serve them is dead, draining or without weight, so their clients cannot "
-         "move.\n";
+         ".\nSuch a site keeps its clients in a region that is dead, draining or without weight.\n";
 }
 
 void write_sites_without_region(const control::steering::SteeringSnapshot& snapshot, wire::JsonWriter& to) {

@@ -162,6 +162,12 @@ class CauseFinder {
                   (setup_.has_origin_checks ? " or `health_check.interval`" : ", or a `health_check`,") +
                   " lets edges give up on an origin sooner."};
     }
+    if (is_partial_network_fault(evidence_.fault) && !evidence_.verdict_us && !evidence_.answer_us) {
+      return {
+          "ended without failover", "The errors ended while the clients stayed in " + name_ + ". " + end,
+          "upstream.connect_timeout",
+          "If cache misses failed, a lower `upstream.connect_timeout` lets edges try another path sooner."};
+    }
     std::string why;
     if (evidence_.verdict_us) why = "Detection took " + format_duration_us(*evidence_.verdict_us) + ". ";
     why += "Resolvers keep an answer for up to " + format_duration_us(setup_.ttl_ms * 1000) + ". " + end;
