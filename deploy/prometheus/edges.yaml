@@ -599,6 +599,33 @@ groups:
           runbook: docs/runbooks/fleet.md#meridianregionill
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregionill'
           panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianRegionInDoubt
+        expr: meridian:problem_start_timestamp_seconds{kind="region-in-doubt"}
+        labels: { kind: region-in-doubt, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "Probes fail, and the fleet cannot tell whose fault it is{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Request a site in each region from outside the fleet, and drain the region that fails."
+          runbook: docs/runbooks/fleet.md#meridianregionindoubt
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregionindoubt'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianRegionInDoubt
+        expr: meridian:problem_start_timestamp_seconds{kind="traffic-vanished"}
+        labels: { kind: traffic-vanished, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A region's clients have stopped arriving{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Request a site in the region from outside the fleet. If that fails, drain the region, and check its firewall and routes."
+          runbook: docs/runbooks/fleet.md#meridianregionindoubt
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregionindoubt'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianHitsSlow
+        expr: meridian:problem_start_timestamp_seconds{kind="region-over-capacity"}
+        labels: { kind: region-over-capacity, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A region gets more requests than its capacity{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Bring the other regions back, or add edges and raise the region's `capacity`."
+          runbook: docs/runbooks/edges.md#meridianhitsslow
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/edges.md#meridianhitsslow'
+          panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianRegionLosesEdges
         expr: meridian:problem_start_timestamp_seconds{kind="edges-gone"}
         for: 1m
@@ -670,7 +697,7 @@ groups:
           panel: "/d/meridian-fleet?viewPanel=38"
       # Kinds of a later release.
       - alert: MeridianProblem
-        expr: meridian:problem_start_timestamp_seconds{kind!~"name-servers-dead|name-server-dead|host-not-resolved|region-unreachable|no-certificate|certificate-untrusted|check-failed|address-failing|no-healthy-address|http3-unreachable|host-not-served|app-errors|origin-certificate-invalid|origin-certificate-expiring|origin-not-resolved|origin-unreachable|origin-degraded|site-uncacheable|memcached-dead|geo-file-old|ssd-unusable|access-keys-unusable|config-refused|clock-wrong|region-dead|region-ill|edges-gone|no-commands|region-errors|site-errors|edges-late|edge-busy|rollout-halted"}
+        expr: meridian:problem_start_timestamp_seconds{kind!~"name-servers-dead|name-server-dead|host-not-resolved|region-unreachable|no-certificate|certificate-untrusted|check-failed|address-failing|no-healthy-address|http3-unreachable|host-not-served|app-errors|origin-certificate-invalid|origin-certificate-expiring|origin-not-resolved|origin-unreachable|origin-degraded|site-uncacheable|memcached-dead|geo-file-old|ssd-unusable|access-keys-unusable|config-refused|clock-wrong|region-dead|region-ill|region-in-doubt|traffic-vanished|region-over-capacity|edges-gone|no-commands|region-errors|site-errors|edges-late|edge-busy|rollout-halted"}
         labels: { severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "Problem {{ $labels.kind }}{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
