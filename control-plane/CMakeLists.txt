@@ -13,7 +13,7 @@ meridian_module(meridian_leader UNIT control DIR leader
   LINK meridian_cluster meridian_acme meridian_rollout meridian_verdicts meridian_health meridian_steering)
 meridian_module(meridian_problems UNIT control DIR problems LINK meridian_cluster meridian_health)
 meridian_module(meridian_control_api UNIT control DIR api
-  LINK meridian_leader meridian_problems meridian_live meridian_config meridian_stats meridian_http)
+  LINK meridian_leader meridian_problems meridian_live meridian_recovery meridian_config meridian_stats meridian_http)
 meridian_module(meridian_control UNIT control DIR . EXCEPT *
   LINK meridian_control_api meridian_control_store meridian_steering_fleet meridian_observer)
 # The console's page becomes a part of the program.
@@ -37,7 +37,7 @@ target_link_libraries(meridian-control PRIVATE meridian_control)
 
 # The DNS server.
 meridian_module(meridian_name_server UNIT name_server DIR dns
-  LINK meridian_dns meridian_observer meridian_steering_fleet meridian_geo meridian_config meridian_stats meridian_http)
+  LINK meridian_dns meridian_observer meridian_recovery meridian_steering_fleet meridian_geo meridian_config meridian_stats meridian_http)
 add_executable(meridian-dns dns/main.cc)
 target_compile_options(meridian-dns PRIVATE ${cold_options})
 meridian_use_precompiled(meridian-dns cold_headers)

@@ -62,6 +62,8 @@ Result<FleetSettings> parse_fleet_settings(const std::string& document) {
   add_settings_for_problems(*fleet, settings);
   settings.has_zone = fleet->steering && !fleet->steering->zone.empty();
   settings.admission.has_certificates = fleet->acme || !fleet->certificates.empty();
+  settings.is_failback_manual =
+      fleet->health && fleet->steering && fleet->steering->failback == config::FailbackMode::kManual;
   for (const config::FleetRegionConfig& region : fleet->regions)
     settings.admission.region_addresses[region.name] = region.addresses;
   if (fleet->acme) {

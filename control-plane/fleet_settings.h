@@ -31,6 +31,7 @@ struct FleetSettings {
   std::shared_ptr<const OriginsBySite> origins;
   ProbedFleet probed;
   bool has_zone = false;
+  bool is_failback_manual = false;
   AdmissionSettings admission;
 };
 

@@ -31,6 +31,7 @@ struct Flags {
   std::string file, listen, data, node, restore, command;
   std::vector<std::string> advertised;
   bool check = false;
+  bool wants_admin = false;
   LogOptions log;
 };
 
@@ -49,9 +50,10 @@ Checked with_flags(config::ControlConfig config, const Flags& flags) {
       return refused("--node: must be " + std::string(config::describe_value_syntax(config::Token{})));
     config.node = *node;
   }
-  if (!flags.restore.empty()) {
+  if (!flags.restore.empty() || flags.wants_admin) {
     if (!config.data_folder.empty()) return {std::move(config), "", 0, flags.log};
-    return refused("--restore: name the folder of the node with --data, or its file with --config");
+    return refused(std::string(flags.wants_admin ? "--new-admin" : "--restore") +
+                   ": name the folder of the node with --data, or its file with --config");
   }
   if (const auto checked = config::validate_control_config(config); !checked)
     return {std::nullopt, checked.error().context + "\n", 2};
@@ -117,6 +119,11 @@ void add_options(CLI::App& app, Flags& flags) {
   app.add_option(
       "--restore", flags.restore,
       "put this backup file in the place of the log of this node, which must be stopped, and exit");
+  app.add_flag("--new-admin", flags.wants_admin,
+               "have this node write a new administrator's token to DATA/admin.token, unless that one is "
+               "valid, and exit")
+      ->excludes(init)
+      ->excludes("--check");
   config::add_log_options(app, flags.log);
   app.set_version_flag("--version", format_version_line("meridian-control"));
 }
@@ -129,10 +136,11 @@ CommandLine parse_command_line(int argc, const char* const* argv) {
   add_options(app, flags);
   if (auto end = config::parse_cli_arguments(app, argc, argv)) return {*end, ""};
   if (!flags.command.empty()) return {load_or_write_initial_config(flags), "", flags.check, true};
-  if (flags.file.empty()) return {with_flags({}, flags), flags.restore, flags.check};
+  if (flags.file.empty())
+    return {with_flags({}, flags), flags.restore, flags.check, false, flags.wants_admin};
   Result<config::ControlConfig> loaded = config::load_control_config(flags.file);
   if (!loaded) return {{std::nullopt, loaded.error().context + "\n", 2}, ""};
-  return {with_flags(*std::move(loaded), flags), flags.restore, flags.check};
+  return {with_flags(*std::move(loaded), flags), flags.restore, flags.check, false, flags.wants_admin};
 }
 
 config::CommandDescription describe_command_line() {

@@ -11,6 +11,7 @@ struct CommandLine : config::CommandLineResult<config::ControlConfig> {
   std::string restore;  // path of a backup to restore before exiting; empty for a normal start
   bool check = false;   // true for --check
   bool is_init = false;
+  bool wants_admin = false;  // true for --new-admin
 };
 // Parses the command line and the configuration file that it names. Flags override the file.
 CommandLine parse_command_line(int argc, const char* const* argv);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "config/fleet/origin_addresses.h"
+#include "control-plane/api/log/new_era.h"
 #include "control-plane/cluster_key.h"
 #include "control-plane/restore.h"
 #include "control-plane/startup_check.h"
@@ -129,7 +130,8 @@ void ControlNodeProcess::begin_era_after_restore(SqliteLogFile& file) const {
         seq.error().context);
   } else if (*seq > 0) {
     process_logger().warning("this log was restored from a backup; a new era begins with entry " +
-                             std::to_string(*seq) + ", and the edges validate what they have stored");
+                             std::to_string(*seq) + ", and the edges validate what they have stored. " +
+                             std::string(kRestoreWarning));
   }
 }
 
@@ -170,6 +172,8 @@ void ControlNodeProcess::create_components() {
       *loop_, *log_, *leadership_,
       preshared_.admin_token ? config_.admin_token_file : config_.data_folder + "/admin.token",
       preshared_.admin_token);
+  admin_recovery_ = std::make_unique<AdminRecovery>(*loop_, *log_, cluster_ca_.get(), config_);
+  failback_ = std::make_unique<FailbackController>(*loop_, *log_, *leadership_);
   streams_ = std::make_unique<EdgeEventStreams>(*loop_, *log_, stream_limits(config_));
   rollout_ = std::make_unique<RolloutController>(*loop_, *log_, *leadership_, config_.edge_silence_ms,
                                                  [this] { return edge_statuses_for_rollout(); });
@@ -199,6 +203,7 @@ void ControlNodeProcess::create_components() {
     problems_->set_origins(settings.origins);
     problems_->set_probed_fleet(settings.probed);
     maps_->set_fleet_inputs({settings.version, settings.steering, settings.health.has_value()});
+    failback_->set_manual(settings.is_failback_manual);
     certificates_->set_acme_settings(settings.acme);
     joins_->set_settings(settings.admission);
     if (certificate_controller_ != nullptr) certificate_controller_->set_needs_name_server(settings.has_zone);
@@ -224,6 +229,7 @@ void ControlNodeProcess::create_components() {
                                                *gone_edges_, config_.edge_silence_ms);
   observers_->set_vote_callback(std::bind_front(&HealthController::record_name_server_report, health_.get()));
   observers_->set_roster(problems_->name_servers());
+  steering_->set_roster(problems_->name_servers());
   overview_ = std::make_unique<OverviewRoutes>(*loop_, *log_, *reports_, *problems_, *health_, thread_.get());
   RouteHandlers::Dependencies parts{*loop_,
                                     *store_,
@@ -259,13 +265,15 @@ void ControlNodeProcess::create_components() {
     return find_most_outdated_node(*reports_, log_->state()->membership().edges(), loop_->now_ms());
   };
   secret_routes_ = std::make_unique<SecretRoutes>(
-      SecretRoutes::Dependencies{*loop_, *log_, secret_cipher_.get(), thread_.get(), config_.heartbeat_ms,
-                                 parts.oldest_node, process_logger()});
+      SecretRoutes::Dependencies{*loop_, *log_, streams_->history(), secret_cipher_.get(), thread_.get(),
+                                 config_.heartbeat_ms, parts.oldest_node, process_logger()});
   parts.secrets = secret_routes_.get();
   parts.secret_cipher = secret_cipher_.get();
   handlers_ = std::make_unique<RouteHandlers>(parts);
   api_ = std::make_unique<ApiDispatcher>(*loop_, *log_, *rates_, handlers_->handlers_by_route_group(),
                                          sessions_.get());
+  api_->set_held_states(handlers_->held_states());
+  problems_->set_held_states(handlers_->held_states());
   if (config_.has_strict_access) api_->require_token_for_metrics();
 }
 
@@ -303,7 +311,9 @@ void ControlNodeProcess::create_join_components() {
 }
 
 bool ControlNodeProcess::is_starting() const {
-  if (cluster_ca_ == nullptr || log_->has_fatal_error()) return false;
+  if (log_->has_fatal_error()) return false;
+  if (admin_recovery_->is_requested()) return true;
+  if (cluster_ca_ == nullptr) return false;
   return !log_->has_loaded_state() || !identity_->has_settled() || !log_->state()->has_admin_token();
 }
 

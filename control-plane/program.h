@@ -5,6 +5,7 @@
 
 #include "config/schema/control_config.h"
 #include "control-plane/acme_secret_resolver.h"
+#include "control-plane/admin_recovery.h"
 #include "control-plane/api/credentials/certificate_routes.h"
 #include "control-plane/api/credentials/console_routes.h"
 #include "control-plane/api/credentials/secret_routes.h"
@@ -29,6 +30,7 @@
 #include "control-plane/leader/client_load_aggregator.h"
 #include "control-plane/leader/drain_expiry_controller.h"
 #include "control-plane/leader/edge_departure_controller.h"
+#include "control-plane/leader/failback_controller.h"
 #include "control-plane/leader/fleet_certificate_controller.h"
 #include "control-plane/leader/steering_map_controller.h"
 #include "control-plane/leader/token_expiry_controller.h"
@@ -106,6 +108,8 @@ class ControlNodeProcess {
   std::unique_ptr<ApiRateLimiter> rates_;
   std::unique_ptr<ClusterCa> cluster_ca_;  // the cluster CA; nullptr if edges cannot join
   std::unique_ptr<CaRotationController> ca_controller_;
+  std::unique_ptr<AdminRecovery> admin_recovery_;
+  std::unique_ptr<FailbackController> failback_;
   std::unique_ptr<CertificateSecrets> secrets_;  // nullptr without TLS or a cluster key
   std::unique_ptr<SecretCipher> secret_cipher_;  // likewise
 

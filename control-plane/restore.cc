@@ -1,5 +1,7 @@
 #include "control-plane/restore.h"
 
+#include "control-plane/admin_recovery.h"
+#include "control-plane/api/log/new_era.h"
 #include "control-plane/store/log_restore.h"
 
 namespace meridian::control {
@@ -17,7 +19,14 @@ Result<std::string> restore_node_log(const config::ControlConfig& config, const 
   if (!restored) return Failure(restored.error());
   std::string said = "restored the log up to entry " + std::to_string(restored->seq);
   if (!restored->old_log_path.empty()) said += "; the log that was there is now " + restored->old_log_path;
-  return said + "; start the node";
+  const Result<std::string> admin = request_admin_token(config);
+  said += "; start the node\n" + (admin ? *admin : "warning: " + admin.error().context);
+  said +=
+      "\nwarning: the log lacks all changes since the backup. Edges and name servers keep their newer sites, "
+      "drains and secrets until you decide.\nwarning: " +
+      std::string(kRestoreWarning) + ".\nThe backup has:";
+  for (const std::string& credential : restored->credentials) said += "\n  " + credential;
+  return said;
 }
 
 }  // namespace meridian::control

@@ -75,13 +75,12 @@ int serve(const config::ControlConfig& config, bool is_init) {
   return 0;
 }
 
-int restore_and_report(const config::ControlConfig& config, const std::string& backup) {
-  const auto restored = restore_node_log(config, backup);
-  if (restored) {
-    std::printf("%s\n", restored->c_str());
+int print_outcome(const Result<std::string>& message) {
+  if (message) {
+    std::printf("%s\n", message->c_str());
     return 0;
   }
-  std::fprintf(stderr, "meridian-control: %s\n", restored.error().context.c_str());
+  std::fprintf(stderr, "meridian-control: %s\n", message.error().context.c_str());
   return 1;
 }
 
@@ -104,7 +103,9 @@ int run(int argc, char** argv) {
   SignalWatch::block_signals({SIGHUP, SIGUSR1});
   const auto line = parse_command_line(argc, argv);
   configure_process_logger("meridian-control", line.log);
-  if (line.config && !line.restore.empty()) return restore_and_report(*line.config, line.restore);
+  if (line.config && !line.restore.empty())
+    return print_outcome(restore_node_log(*line.config, line.restore));
+  if (line.config && line.wants_admin) return print_outcome(request_admin_token(*line.config));
   if (line.config && line.check) return check_and_report(*line.config);
   if (line.config) return serve(*line.config, line.is_init);
   std::fputs(line.output_text.c_str(), line.exit_status == 0 ? stdout : stderr);

@@ -8,7 +8,7 @@ meridian_module(meridian_purge UNIT tiers DIR purge LINK meridian_base meridian_
 target_compile_options(unit_tiers PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-alloc-size-larger-than>)
 meridian_module(meridian_edge_control UNIT edge_cold DIR control
   LINK meridian_purge meridian_ssd meridian_steering_map meridian_live meridian_config meridian_http meridian_wire
-    meridian_stats)
+    meridian_stats meridian_recovery)
 meridian_module(meridian_edge_announce UNIT edge_cold DIR announce
   LINK meridian_edge_health meridian_config meridian_http meridian_wire meridian_stats)
 meridian_module(meridian_edge_health UNIT edge_cold DIR health

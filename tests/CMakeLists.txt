@@ -72,7 +72,7 @@ function(meridian_tests name)
 endfunction()
 
 meridian_tests(quic_test IF QUIC_FOUND DIRS lib/quic lib/http/h3 LINK meridian_http3)
-meridian_tests(cli_test DIRS control-plane/cli control-plane/dns control-plane/drill control-plane/steering deploy/lab lib/steering
+meridian_tests(cli_test DIRS control-plane/cli control-plane/dns control-plane/drill control-plane/steering deploy/lab lib/steering lib/recovery
   SOURCES deploy/lab/packets.cc LINK meridian_name_server meridian_cli meridian_lab)
 meridian_tests(ssd_test OPTIMIZED DIRS edge/tiers/ssd edge/tiers/miss_ratio_curve bench/replay LINK meridian_replay)
 meridian_tests(health_test OPTIMIZED DIRS health/simulated
@@ -91,7 +91,7 @@ meridian_tests(tidy_test IF NOT MERIDIAN_SANITIZE DIRS tidy LINK meridian_flags)
 # A simulated fleet has a main() of its own, which replays a seed. Only `tests/run --all` needs it.
 file(GLOB sim_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/sim/*.cc)
 add_executable(sim_test ${sim_sources})
-target_link_libraries(sim_test PRIVATE meridian_control meridian_edge source_dir GTest::gtest)
+target_link_libraries(sim_test PRIVATE meridian_control meridian_name_server meridian_edge source_dir GTest::gtest)
 target_compile_options(sim_test PRIVATE ${cold_options})
 meridian_use_precompiled(sim_test cold_headers)
 add_test(NAME sim_test COMMAND sim_test)

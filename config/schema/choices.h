@@ -64,6 +64,9 @@ constexpr auto names_of(RecordType) {
 enum class LogFormat : std::uint8_t { kJson, kCombined };
 constexpr auto names_of(LogFormat) { return std::array<std::string_view, 2>{"json", "combined"}; }
 
+enum class FailbackMode : std::uint8_t { kAutomatic, kManual };
+constexpr auto names_of(FailbackMode) { return std::array<std::string_view, 2>{"automatic", "manual"}; }
+
 enum class LogAddressMode : std::uint8_t { kWhole, kShortened, kNone };
 constexpr auto names_of(LogAddressMode) {
   return std::array<std::string_view, 3>{"whole", "shortened", "none"};

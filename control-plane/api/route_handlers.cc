@@ -3,13 +3,16 @@
 namespace meridian::control {
 
 RouteHandlers::RouteHandlers(const Dependencies& parts)
-    : node_(parts.loop, parts.log, parts.store, parts.registry),
+    : held_(parts.loop, parts.log, parts.secret_cipher),
+      recovery_({parts.log, held_, parts.plan_thread, parts.oldest_node}),
+      node_(parts.loop, parts.log, parts.store, parts.registry),
       log_({parts.loop, parts.store, parts.log, parts.streams, parts.thread, parts.logger}, parts.log_limits),
       purges_(parts.loop, parts.log, parts.rates, parts.purge_thread),
       tokens_(parts.loop, parts.log, parts.oldest_node),
-      config_({parts.log, parts.rollout, parts.thread, parts.origins, parts.oldest_node,
-               parts.requested_hosts, parts.has_default_health, parts.secret_cipher, parts.plan_thread},
-              parts.config_checks),
+      config_(
+          {parts.log, parts.rollout, parts.thread, parts.origins, parts.oldest_node, parts.requested_hosts,
+           parts.has_default_health, parts.secret_cipher, parts.plan_thread, &held_},
+          parts.config_checks),
       backup_(parts.copier, parts.thread, parts.logger),
       edges_(parts.edges),
       joins_(parts.joins),
@@ -39,6 +42,7 @@ RouteHandlerTable RouteHandlers::handlers_by_route_group() {
   set(RouteGroup::kEdges, edges_);
   set(RouteGroup::kJoins, joins_);
   set(RouteGroup::kBackup, &backup_);
+  set(RouteGroup::kRecovery, &recovery_);
   set(RouteGroup::kRegions, regions_);
   set(RouteGroup::kSteering, steering_);
   set(RouteGroup::kTargets, targets_);

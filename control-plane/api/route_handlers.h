@@ -9,6 +9,7 @@
 #include "control-plane/api/log/log_routes.h"
 #include "control-plane/api/monitoring/node_routes.h"
 #include "control-plane/api/purge/purge_routes.h"
+#include "control-plane/api/recovery/recovery_routes.h"
 #include "lib/base/logger.h"
 
 namespace meridian::control {
@@ -61,10 +62,13 @@ class RouteHandlers {
   explicit RouteHandlers(const Dependencies& parts);
 
   RouteHandlerTable handlers_by_route_group();
+  HeldStates& held_states() { return held_; }
   const LogRoutes& log_routes() const { return log_; }
   const ConfigRoutes& config_routes() const { return config_; }
 
  private:
+  HeldStates held_;
+  RecoveryRoutes recovery_;
   NodeRoutes node_;
   LogRoutes log_;
   PurgeRoutes purges_;

@@ -30,6 +30,7 @@ enum class RouteGroup : std::uint8_t {
   kEdges,
   kJoins,
   kBackup,
+  kRecovery,
   kRegions,
   kSteering,
   kTargets,

@@ -6,6 +6,7 @@
 #include "control-plane/cli/cluster/backup.h"
 #include "control-plane/cli/cluster/edge_commands.h"
 #include "control-plane/cli/cluster/log_commands.h"
+#include "control-plane/cli/cluster/recovery_commands.h"
 #include "control-plane/cli/completion.h"
 #include "control-plane/cli/configuration/config_commands.h"
 #include "control-plane/cli/configuration/explain_request.h"
@@ -159,6 +160,11 @@ Result<void> run_cli_command(const CliOptions& options) {
       return remove_secret(**session, options);
     case CliOptions::Command::kBackup:
       return save_backup(**session, options);
+    case CliOptions::Command::kRecovery:
+      return show_recovery(**session, options);
+    case CliOptions::Command::kRecoveryKeep:
+    case CliOptions::Command::kRecoveryDiscard:
+      return decide_recovery(**session, options);
     case CliOptions::Command::kDeadLetters:
       return show_purge_dead_letters(**session, options);
     case CliOptions::Command::kPurgeStatus:

@@ -184,6 +184,21 @@ void add_store(CLI::App& app, CliOptions& options) {
   migrate->callback([&] { options.command = Command::kStoreMigrate; });
 }
 
+void add_recovery(CLI::App& app, CliOptions& options) {
+  CLI::App* const recovery = app.add_subcommand(
+      "recovery", "show how the state of edges and name servers differs from a restored log");
+  recovery->require_subcommand(0, 1);
+  CLI::App* const keep = recovery->add_subcommand("keep", "write the fleet's newer state to the log");
+  CLI::App* const discard = recovery->add_subcommand("discard", "return the fleet to the state of the log");
+  for (CLI::App* const decision : {keep, discard})
+    decision->add_option("id", options.name, "the ID that `meridian recovery` shows")->required();
+  recovery->callback([&options, keep, discard] {
+    options.command = keep->parsed()      ? Command::kRecoveryKeep
+                      : discard->parsed() ? Command::kRecoveryDiscard
+                                          : Command::kRecovery;
+  });
+}
+
 void add_backup(CLI::App& app, CliOptions& options) {
   CLI::App* const backup =
       app.add_subcommand("backup", "save a backup of the log while the node runs; needs an admin's token");
@@ -228,6 +243,7 @@ void add_all(CLI::App& app, std::string& output, CliOptions& options) {
   add_tokens(app, options);
   add_store(app, options);
   add_backup(app, options);
+  add_recovery(app, options);
   add_geo_commands(app, options);
   add_map_commands(app, options);
   add_drill_commands(app, options);

@@ -30,6 +30,9 @@ class ClusterCa {
   // by the current CA.
   [[nodiscard]] Result<CaRecord> create_next_ca(const Membership& members, std::int64_t now_ms);
 
+  // Returns false if the CA was encrypted with another cluster key.
+  bool can_sign(const Membership& members) { return load_signing_ca(members).has_value(); }
+
   struct IssuedCertificate {
     std::string chain;  // the leaf certificate, followed by the CA certificates to send with it
     std::string serial;

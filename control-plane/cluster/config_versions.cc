@@ -47,23 +47,28 @@ wire::ConfigLogEntry make_rollback_entry(const ConfigHistory& history, const Con
   return entry;
 }
 
-void append_config(ClusterLog& log, const LogCommand& prototype, wire::ConfigLogEntry entry,
-                   ClusterLog::AppendCallback done) {
+std::vector<LogCommand> make_config_commands(const LogCommand& prototype, wire::ConfigLogEntry entry) {
   std::vector<std::string> pieces = wire::split_into_entry_chunks(entry.text);
+  std::vector<LogCommand> commands(pieces.size(), prototype);
   for (std::size_t i = 0; i + 1 < pieces.size(); ++i) {
-    LogCommand part = prototype;
-    part.kind = "config-part";
-    part.key.clear();
-    part.payload = serialize(wire::ConfigChunkLogEntry{entry.digest, i, std::move(pieces[i])});
-    // Ignore the result: a failed part also fails the final entry, and the caller receives that error.
-    log.append(std::move(part), [](const Result<AppendReceipt>&) {});
+    commands[i].kind = "config-part";
+    commands[i].key.clear();
+    commands[i].payload = serialize(wire::ConfigChunkLogEntry{entry.digest, i, std::move(pieces[i])});
   }
   entry.parts = pieces.size() - 1;
   entry.text = std::move(pieces.back());
-  LogCommand command = prototype;
-  command.kind = "config";
-  command.payload = serialize(entry);
-  log.append(std::move(command), std::move(done));
+  commands.back().kind = "config";
+  commands.back().payload = serialize(entry);
+  return commands;
+}
+
+void append_config(ClusterLog& log, const LogCommand& prototype, wire::ConfigLogEntry entry,
+                   ClusterLog::AppendCallback done) {
+  std::vector<LogCommand> commands = make_config_commands(prototype, std::move(entry));
+  // A failed part also fails the final entry, and the caller receives that error.
+  for (std::size_t i = 0; i + 1 < commands.size(); ++i)
+    log.append(std::move(commands[i]), [](const Result<AppendReceipt>&) {});
+  log.append(std::move(commands.back()), std::move(done));
 }
 
 }  // namespace meridian::control

@@ -27,4 +27,7 @@ wire::ConfigLogEntry make_rollback_entry(const ConfigHistory& history, const Con
 void append_config(ClusterLog& log, const LogCommand& prototype, wire::ConfigLogEntry entry,
                    ClusterLog::AppendCallback done);
 
+// Returns the commands that append_config() appends.
+std::vector<LogCommand> make_config_commands(const LogCommand& prototype, wire::ConfigLogEntry entry);
+
 }  // namespace meridian::control

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "control-plane/dns/saved_state.h"
 #include "lib/base/backoff.h"
 #include "lib/base/bounded_file.h"
 #include "lib/base/version.h"
@@ -70,6 +71,15 @@ Result<void> FleetEventStream::open() {
     if (!server) return Failure(server.error());
     nodes_.push_back(std::make_unique<http::HttpClient>(loop_, *resolver_, *std::move(server)));
   }
+  hold_reporter_ = std::make_unique<recovery::HoldReporter>(recovery::HoldReporter::Dependencies{
+      loop_, nodes_.size(), [this](std::size_t node) -> http::HttpClient& { return *nodes_[node]; },
+      [this] { return fields_; }, [this](const recovery::HoldAnswer& answer) { on_hold_answer(answer); },
+      logger_});
+  const recovery::HistoryMark saved = load_retained_state(config_.data_folder, retained_);
+  era_ = saved.era;
+  seq_ = saved.seq;
+  chain_ = saved.check;
+  callbacks_.own_steering(retained_.report() != nullptr);
   // Start at a random control node, to spread the name servers across the nodes.
   node_ = loop_.random().next_u64() % nodes_.size();
   retry_.arm(1);
@@ -82,6 +92,10 @@ void FleetEventStream::connect() {
     fields_ = make_request_headers(*token);
   http::ClientRequest request;
   request.target = "/v1/stream";
+  // With the position, a node that lags sends no older snapshot, and one that has lost entries says so.
+  if (seq_ != 0)
+    request.target += "?after=" + std::to_string(seq_) + "&snapshot=true&" +
+                      std::string(recovery::kMarkParameter) + "=" + serialize(history_mark());
   request.fields = fields_;
   request.timeout_ms = config_.timeout_ms;
   request.idle_timeout_ms = config_.silence_ms;
@@ -97,6 +111,7 @@ void FleetEventStream::connect() {
 }
 
 void FleetEventStream::on_response_head(const http::ResponseHead& head) {
+  is_lost_ = head.fields.find(recovery::kLostField) != nullptr;
   if (head.status != 200)
     disconnect_and_retry(config_.servers[node_] + " answered the request for the event stream with status " +
                          std::to_string(head.status));
@@ -108,6 +123,7 @@ void FleetEventStream::on_bytes(std::string_view bytes) {
   for (const wire::ControlStreamEvent& event : events) {
     if (taken) taken = handle_event(event);
   }
+  if (has_unsaved_records_) save_and_report_retained_state();
   if (!taken)
     return disconnect_and_retry(config_.servers[node_] +
                                 " sent an event that cannot be used: " + taken.error().context);
@@ -129,8 +145,44 @@ Result<void> FleetEventStream::handle_event(const wire::ControlStreamEvent& even
   return {};
 }
 
-Result<void> FleetEventStream::apply_snapshot(const wire::ControlStreamEvent& snapshot) {
+void FleetEventStream::save_and_report_retained_state() {
+  has_unsaved_records_ = false;
+  hold_reporter_->set_report(retained_.report());
+  callbacks_.own_steering(retained_.report() != nullptr);
+  const Result<void> saved =
+      save_retained_state(config_.data_folder, retained_, history_mark(), has_unsaved_config_);
+  if (!saved)
+    return logger_.error("cannot save the log position for the next start: " + saved.error().context);
+  has_unsaved_config_ = false;
+}
+
+void FleetEventStream::on_hold_answer(const recovery::HoldAnswer& answer) {
+  if (is_connected_ && has_position_ && retained_.apply_answer(answer, history_mark(), loop_.now_ms()))
+    connect();
+}
+
+Result<wire::Json> FleetEventStream::filter_snapshot(const wire::ControlStreamEvent& snapshot) {
   const Result<wire::Json> state = wire::Json::parse(snapshot.body, state_limits());
+  if (!state) return Failure(state.error());
+  recovery::Sections sections;
+  for (const std::string& name : state->member_names()) {
+    if (name != "purges") sections.emplace_back(name, state->find(name)->to_text());
+  }
+  const auto lost = std::exchange(is_lost_, false) ? std::optional(history_mark()) : std::nullopt;
+  if (lost) callbacks_.own_steering(true);
+  era_ = recovery::member_of(recovery::member_of(*state, "purges"), "era").number().value_or(0);
+  has_unsaved_records_ = has_unsaved_config_ = true;
+  std::string text;
+  wire::JsonWriter writer(text);
+  writer.begin_object();
+  for (const auto& [name, json] : retained_.filter_snapshot(std::move(sections), snapshot.time_ms, lost))
+    writer.key(name).raw_json(json);
+  writer.end_object();
+  return wire::Json::parse(text, state_limits());
+}
+
+Result<void> FleetEventStream::apply_snapshot(const wire::ControlStreamEvent& snapshot) {
+  const Result<wire::Json> state = filter_snapshot(snapshot);
   if (!state) return Failure(state.error());
   fleet_ = wire::FleetConfigVersions();
   if (const wire::Json* const config = state->find("config")) {
@@ -173,7 +225,12 @@ Result<void> FleetEventStream::apply_delta(const wire::ControlStreamEvent& delta
   seq_ = delta.seq;
   chain_ = chain;
   if (delta.kind == "purge") return {};
-  const Result<wire::Json> entry = wire::Json::parse(delta.body, state_limits());
+  if (delta.kind != wire::SteeringMapAssembler::kKind && delta.kind != "config-part")
+    has_unsaved_records_ = true;
+  if (wire::FleetConfigVersions::handles_entry_kind(delta.kind)) has_unsaved_config_ = true;
+  const std::optional<wire::ControlStreamEvent> filtered = retained_.filter_delta(delta);
+  if (!filtered) return {};
+  const Result<wire::Json> entry = wire::Json::parse(filtered->body, state_limits());
   if (!entry) return Failure(entry.error());
   current_entry_time_ms_ = delta.time_ms;
   apply_log_entry(delta.kind, *entry);
@@ -191,6 +248,8 @@ void FleetEventStream::apply_log_entry(std::string_view kind, const wire::Json& 
     apply_edge_record(entry);
     notify_edges_changed();
   } else if (kind == wire::kRegionDrainKind) {
+    const Result<wire::RegionDrain> drain = wire::parse_region_drain(entry);
+    if (drain && !drain->draining && !drain->until_ms) callbacks_.region_restored(drain->region);
     draining_.apply_drain_record(entry);
     notify_draining_changed();
   } else if (kind == wire::SteeringMapAssembler::kKind) {

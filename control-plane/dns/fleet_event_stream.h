@@ -13,6 +13,8 @@
 #include "lib/http/endpoints/client.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/probe/observed_edges.h"
+#include "lib/recovery/hold_reporter.h"
+#include "lib/recovery/retained_state.h"
 #include "lib/steering/draining_regions.h"
 #include "lib/wire/event_stream_parser.h"
 #include "lib/wire/fleet_config.h"
@@ -39,6 +41,10 @@ class FleetEventStream {
     std::function<void(const std::shared_ptr<const std::string>&)> map;
     // Called with the edges that take part in health probing, whenever an edge changes.
     std::function<void(const std::vector<probe::ObservedEdge>&)> edges;
+    // Called with true before the map of a restored log arrives, and with false once no newer state is held.
+    std::function<void(bool)> own_steering = [](bool) {};
+    // Called when an operator ends the drain of a region.
+    std::function<void(const std::string&)> region_restored = [](const std::string&) {};
   };
   [[nodiscard]] static Result<std::unique_ptr<FleetEventStream>> create(
       EventLoop& loop, const config::DnsControlConfig& config, Callbacks callbacks, Logger logger);
@@ -64,6 +70,11 @@ class FleetEventStream {
   [[nodiscard]] Result<void> handle_event(const wire::ControlStreamEvent& event);
   [[nodiscard]] Result<void> apply_snapshot(const wire::ControlStreamEvent& snapshot);
   [[nodiscard]] Result<void> apply_delta(const wire::ControlStreamEvent& delta);
+  recovery::HistoryMark history_mark() const { return retained_.mark_at(era_, seq_, chain_); }
+  // Returns the snapshot's state with the held records in place of the logged ones.
+  [[nodiscard]] Result<wire::Json> filter_snapshot(const wire::ControlStreamEvent& snapshot);
+  void save_and_report_retained_state();
+  void on_hold_answer(const recovery::HoldAnswer& answer);
   void apply_log_entry(std::string_view kind, const wire::Json& entry);
   void apply_verdict(const wire::Json& json);
   void notify_config_changed();
@@ -87,11 +98,17 @@ class FleetEventStream {
   bool is_connected_ = false;
   bool is_current_ = true;  // whether the control node last reported being up to date with its store
 
-  // True once the stream's initial snapshot has arrived. Only then are `seq_` (the log position) and `chain_`
-  // (the log's running checksum) valid.
+  // True once the stream's initial snapshot has arrived. Until then `era_`, `seq_` and `chain_` are the
+  // position that an earlier stream has reached.
   bool has_position_ = false;
   std::uint64_t seq_ = 0;
   std::uint64_t chain_ = 0;
+  std::uint64_t era_ = 0;
+  bool is_lost_ = false;  // the node's log lacks that position
+  recovery::RetainedState retained_;
+  bool has_unsaved_records_ = false;
+  bool has_unsaved_config_ = false;
+  std::unique_ptr<recovery::HoldReporter> hold_reporter_;
   std::optional<std::int64_t> current_entry_time_ms_;
   wire::FleetConfigVersions fleet_;
   std::map<std::string, wire::RegionHealthVerdict> verdicts_;  // keyed by region name

@@ -26,6 +26,15 @@ meridian::Result<void> prepare_data_folders(const meridian::config::DnsConfig& c
   return join_control_plane(*join, *config.control);
 }
 
+int drain_and_report(const meridian::name_server::DrainCommand& command) {
+  const auto message = run_drain_command(command);
+  if (message)
+    std::fputs(message->c_str(), stdout);
+  else
+    std::fprintf(stderr, "meridian-dns: %s\n", message.error().context.c_str());
+  return message ? 0 : 1;
+}
+
 int run(const meridian::config::DnsConfig& config, const std::optional<DnsJoinPlan>& join) {
   // Joining may wait for the control plane, so SIGTERM must still end the process.
   if (const auto prepared = prepare_data_folders(config, join); !prepared) {
@@ -63,7 +72,9 @@ int main(int argc, char** argv) {
   // Block SIGHUP early, so that a reload signal during startup does not terminate the process.
   SignalWatch::block_signals({SIGHUP, SIGUSR1});
   std::optional<DnsJoinPlan> join;
-  const auto line = meridian::name_server::parse_command_line(argc, argv, join);
+  std::optional<meridian::name_server::DrainCommand> drain;
+  const auto line = meridian::name_server::parse_command_line(argc, argv, join, drain);
+  if (drain) return drain_and_report(*drain);
   meridian::configure_process_logger("meridian-dns", line.log);
   if (line.config) return run(*line.config, join);
   std::fputs(line.output_text.c_str(), line.exit_status == 0 ? stdout : stderr);

@@ -24,6 +24,7 @@ constexpr std::string_view kFooter =
 
 struct Flags {
   std::string file;
+  std::string drain, undrain;
   DnsJoinFlags joining;
   bool check = false;
   LogOptions log;
@@ -42,6 +43,14 @@ void add_options(CLI::App& app, Flags& flags) {
                  "with --join: address and port for /metrics, /healthz and /readyz");
   app.add_flag("--check", flags.check,
                "check the configuration and the document that it names, print their errors, and exit");
+  app.add_option("--drain", flags.drain,
+                 "drain a region at the name server that --config or --data names, without the control "
+                 "plane, and exit")
+      ->type_name("REGION")
+      ->excludes("--check");
+  app.add_option("--undrain", flags.undrain, "end such a drain, and exit")
+      ->type_name("REGION")
+      ->excludes("--check", "--drain");
   config::add_log_options(app, flags.log);
   app.set_version_flag("--version", format_version_line("meridian-dns"));
 }
@@ -74,11 +83,16 @@ config::CommandLineResult<config::DnsConfig> check_config_files(const config::Dn
 }  // namespace
 
 config::CommandLineResult<config::DnsConfig> parse_command_line(int argc, const char* const* argv,
-                                                                std::optional<DnsJoinPlan>& join) {
+                                                                std::optional<DnsJoinPlan>& join,
+                                                                std::optional<DrainCommand>& drain) {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-dns"};
   add_options(app, flags);
   if (auto end = config::parse_cli_arguments(app, argc, argv)) return *end;
+  if (app.count("--drain") + app.count("--undrain") > 0) {
+    drain = {flags.drain + flags.undrain, flags.undrain.empty(), flags.file, flags.joining.join.data_folder};
+    return {std::nullopt, "", 0};
+  }
   const bool joins = config::has_join_token(flags.joining.join);
   std::string option = config::first_join_option(flags.joining.join);
   for (const char* const name : {"--listen", "--admin"}) {

@@ -24,11 +24,6 @@ namespace {
 // Maximum number of attempts to find an ephemeral port that is free for both TCP and UDP.
 constexpr int kPortTries = 16;
 
-std::string serial_folder(const config::DnsConfig& config) {
-  if (config.control) return config.control->data_folder;
-  return config.observe ? config.observe->data_folder : "";
-}
-
 // Returns nullptr if there is no value. The owner name is encoded as a pointer to the question, so the
 // records fit any query.
 std::shared_ptr<const dns::EncodedRecordSections> encode_challenge_records(
@@ -70,7 +65,7 @@ DnsServerProgram::DnsServerProgram(const config::DnsConfig& config)
     : config_(config),
       registry_(stats::MetricsRegistry::create(stats::Program::kDns, build_version())),
       limit_(config.rate_limit),
-      serial_(serial_folder(config)) {}
+      serial_(data_folder_of(config)) {}
 
 DnsServerProgram::~DnsServerProgram() = default;
 
@@ -83,6 +78,15 @@ Result<void> DnsServerProgram::init_zone() {
     zone_ = std::move(zone);
     publish_zone();
   });
+  const auto leaderless_verdicts = [this] {
+    const bool decides =
+        health_monitor_ != nullptr && (stream_ == nullptr || !stream_->is_leader_reachable());
+    return decides ? health_monitor_->effective_health_verdicts() : std::vector<wire::RegionHealthVerdict>();
+  };
+  local_drains_ = std::make_unique<LocalDrains>(LocalDrains::Dependencies{
+      *loop_, data_folder_of(config_), leaderless_verdicts,
+      [this](const std::vector<std::string>& regions) { zones_->set_local_drains(regions); },
+      process_logger()});
   places_ = std::make_unique<geo::DatabaseReloader>(
       *loop_,
       [this](std::shared_ptr<const geo::GeoLocator> locator) {
@@ -147,7 +151,9 @@ Result<void> DnsServerProgram::connect_to_control_plane() {
            },
        .draining = [this](const std::vector<std::string>& regions) { on_draining_regions(regions); },
        .map = [this](const std::shared_ptr<const std::string>& text) { on_steering_map(text); },
-       .edges = [this](const std::vector<probe::ObservedEdge>& edges) { apply_control_plane_update(edges); }},
+       .edges = [this](const std::vector<probe::ObservedEdge>& edges) { apply_control_plane_update(edges); },
+       .own_steering = [this](bool is_own) { zones_->set_own_steering(is_own); },
+       .region_restored = [this](const std::string& region) { local_drains_->set_drained(region, false); }},
       process_logger());
   if (!stream) return Failure(stream.error());
   stream_ = *std::move(stream);
@@ -238,6 +244,7 @@ void DnsServerProgram::set_fleet_config(config::FleetZoneConfig new_config) {
   else
     places_->update_sources(sources);
   if (health_monitor_ != nullptr) health_monitor_->set_fleet_config(new_config.fleet);
+  local_drains_->set_fleet_config(new_config.fleet);
   for (const std::string& warning : new_config.warnings) process_logger().warning(warning);
   new_config.serial = advance_soa_serial(new_config.checksum);
   process_logger().info("loaded the zone with serial " + std::to_string(new_config.serial));
@@ -289,6 +296,7 @@ Result<void> DnsServerProgram::start_heartbeat() {
     wire::NameServerReport report;
     for (const SocketAddress& address : listen_addresses_) report.listen.push_back(address.ip());
     if (health_monitor_ != nullptr) report.health = health_monitor_->health_report();
+    report.drains = local_drains_->drained_regions();
     report.old_geo_files = geo_status_->old_files(loop_->wall_ms());
     return report;
   };

@@ -9,6 +9,7 @@
 #include "control-plane/dns/fleet_event_stream.h"
 #include "control-plane/dns/geo_ip_status.h"
 #include "control-plane/dns/http3_monitor.h"
+#include "control-plane/dns/local_drains.h"
 #include "control-plane/dns/published_zone.h"
 #include "control-plane/dns/region_health_monitor.h"
 #include "control-plane/dns/response_rate_limiter.h"
@@ -81,6 +82,7 @@ class DnsServerProgram {
   ResponseRateLimiter limit_;
   SoaSerial serial_;
   std::unique_ptr<ZoneUpdater> zones_;
+  std::unique_ptr<LocalDrains> local_drains_;
   std::shared_ptr<const config::FleetZoneConfig> zone_config_;
   std::unique_ptr<geo::DatabaseReloader> places_;
   std::unique_ptr<GeoIpStatus> geo_status_;

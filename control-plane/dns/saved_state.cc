@@ -21,6 +21,8 @@ constexpr std::string_view kEdges = "/edges.json";   // file with the edges to p
 constexpr std::string_view kReached = "/reached";
 constexpr std::string_view kObserverGroup = "/observers.json";
 constexpr std::string_view kMap = "/map.json";
+constexpr const char* kRetainedFile = "/retained.json";
+constexpr const char* kVersionsFile = "/versions.json";
 constexpr std::size_t kMaxLinesBytes = 16 * 1024 * 1024;
 
 // Returns the lines of a file, or an empty vector if the file does not exist.
@@ -146,6 +148,38 @@ Result<void> save_observed_edges(const std::string& folder, const std::vector<pr
     lines += '\n';
   }
   return write_private_file(folder + std::string(kEdges), lines);
+}
+
+std::string data_folder_of(const config::DnsConfig& config) {
+  if (config.control) return config.control->data_folder;
+  return config.observe ? config.observe->data_folder : "";
+}
+
+Result<void> save_retained_state(const std::string& folder, const recovery::RetainedState& state,
+                                 const recovery::HistoryMark& at, bool with_config) {
+  recovery::Sections sections = state.logged_records();
+  sections.push_back(state.own_section());
+  std::string text;
+  wire::JsonWriter writer(text);
+  writer.begin_object().key("at").string(serialize(at));
+  for (const auto& [name, json] : sections) writer.key(name).raw_json(json);
+  writer.end_object();
+  // A held configuration must be on disk before the restored one replaces it.
+  if (auto written = write_private_file(folder + kRetainedFile, text); !written || !with_config)
+    return written;
+  return write_private_file(folder + kVersionsFile, state.logged_config());
+}
+
+recovery::HistoryMark load_retained_state(const std::string& folder, recovery::RetainedState& to) {
+  const auto read = [&](const char* file) {
+    return read_private_file(folder + file, wire::kMaxEventBytes).value_or(std::nullopt).value_or("");
+  };
+  const wire::Json json = recovery::parse_record(read(kRetainedFile));
+  recovery::Sections sections = {{recovery::kConfigKey, read(kVersionsFile)}};
+  for (const std::string& name : json.member_names()) sections.emplace_back(name, json.find(name)->to_text());
+  to.load(std::move(sections));
+  return recovery::parse_history_mark(recovery::member_of(json, "at").text())
+      .value_or(recovery::HistoryMark());
 }
 
 }  // namespace meridian::name_server

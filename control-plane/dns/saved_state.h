@@ -5,8 +5,10 @@
 #include <string_view>
 #include <vector>
 
+#include "config/schema/dns_config.h"
 #include "lib/base/result.h"
 #include "lib/probe/observed_edges.h"
+#include "lib/recovery/retained_state.h"
 #include "lib/wire/verdict.h"
 
 // The last state received from the control plane. Saved in `control.data`, so that the name server can start
@@ -40,5 +42,16 @@ struct SavedControlPlaneState {
 [[nodiscard]] Result<void> save_steering_map(const std::string& folder, std::string_view text);
 [[nodiscard]] Result<void> save_observed_edges(const std::string& folder,
                                                const std::vector<probe::ObservedEdge>& edges);
+
+// Returns the name server's data folder, or "" if it has none.
+std::string data_folder_of(const config::DnsConfig& config);
+
+// Saves the state that a restored log is compared with, and its position. The configuration is large, so it
+// is written only `with_config`.
+[[nodiscard]] Result<void> save_retained_state(const std::string& folder,
+                                               const recovery::RetainedState& state,
+                                               const recovery::HistoryMark& at, bool with_config);
+// Returns the saved position, which is all zero if there is none.
+recovery::HistoryMark load_retained_state(const std::string& folder, recovery::RetainedState& to);
 
 }  // namespace meridian::name_server

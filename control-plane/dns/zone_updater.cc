@@ -77,6 +77,17 @@ void ZoneUpdater::set_draining_regions(std::vector<std::string> regions) {
   schedule_rebuild();
 }
 
+void ZoneUpdater::set_local_drains(std::vector<std::string> regions) {
+  sources_.local_drains = std::move(regions);
+  sources_.has_changed = true;
+  schedule_rebuild();
+}
+
+void ZoneUpdater::set_own_steering(bool is_own) {
+  is_own_steering_ = is_own;
+  if (is_own && !std::exchange(sources_.is_leader_restored, true)) schedule_rebuild();
+}
+
 void ZoneUpdater::set_leader_steering_map(std::shared_ptr<const SteeringMap> leaders_map) {
   sources_.leaders_map = std::move(leaders_map);
   schedule_rebuild();
@@ -108,12 +119,14 @@ void ZoneUpdater::schedule_rebuild() {
     if (std::exchange(rebuild_pending_, false)) schedule_rebuild();
   };
   sources_.has_changed = false;
+  sources_.is_leader_restored = is_own_steering_;
   if (thread_ == nullptr) return done(work());
   thread_->submit_job(work, done);
 }
 
 void ZoneUpdater::on_zone_built(BuildResult made) {
   sources_.map = std::move(made.sources.map);
+  sources_.follower = std::move(made.sources.follower);
   if (!made.is_settled) step_.arm(kStepMs);
   if (std::exchange(fails_open_, made.fails_open) != made.fails_open) {
     process_logger().log(fails_open_ ? LogLevel::kWarning : LogLevel::kInfo,
@@ -159,17 +172,22 @@ ZoneUpdater::BuildResult ZoneUpdater::build_zone(BuildInputs sources, std::int64
       control::steering::apply_health_verdict(verdict, snapshot);
   }
   control::steering::mark_draining_regions(sources.draining, snapshot);
+  bool knows_more = sources.is_leader_restored;
+  for (Region& region : snapshot.regions) {
+    if (!region.draining &&
+        std::count(sources.local_drains.begin(), sources.local_drains.end(), region.name) > 0)
+      knows_more = region.draining = true;
+  }
   const SteeringMap before = sources.map ? *sources.map : SteeringMap();
-  // Remove dead regions from the leader's map: a verdict may arrive before the next map, or the leader may
-  // fail before sending that map.
   sources.map = std::make_shared<const SteeringMap>(
-      sources.leaders_map ? control::steering::remove_dead_regions(*sources.leaders_map, snapshot)
+      sources.leaders_map ? sources.follower.next_map(before, *sources.leaders_map, snapshot, knows_more)
                           : control::steering::compute_next_steering_map(before, snapshot));
   BuildResult made{std::move(sources), nullptr, false};
   const SteeringMap& map = *made.sources.map;
-  made.is_settled =
-      made.sources.leaders_map != nullptr || control::steering::has_map_converged(before, map, snapshot);
   made.fails_open = !control::steering::has_serving_addresses(snapshot);
+  made.is_settled = made.sources.leaders_map != nullptr
+                        ? made.sources.follower.is_settled()
+                        : control::steering::has_map_converged(before, map, snapshot);
   if (!made.sources.has_changed && control::steering::have_same_routing(map, before)) return made;
   const config::FleetZoneConfig& zone_config = *made.sources.zone_config;
   made.zone = std::make_shared<const Zone>(

@@ -10,6 +10,7 @@
 #include "control-plane/dns/client_area_index.h"
 #include "control-plane/dns/http3_records.h"
 #include "control-plane/dns/zone.h"
+#include "control-plane/steering/map_follower.h"
 #include "lib/geo/locator.h"
 #include "lib/net/loop/blocking_thread.h"
 #include "lib/net/loop/event_loop.h"
@@ -42,6 +43,10 @@ class ZoneUpdater {
   void set_quic_probe_results(QuicProbeResults results);
   // Sets the regions from which clients are gradually moved away.
   void set_draining_regions(std::vector<std::string> regions);
+  // Sets the regions that are drained at this name server only.
+  void set_local_drains(std::vector<std::string> regions);
+  // While true, the leader's map is not followed, because it comes from a restored log.
+  void set_own_steering(bool is_own);
   // Sets the steering map from the control plane's leader. With nullptr, the map is computed locally.
   void set_leader_steering_map(std::shared_ptr<const steering::SteeringMap> leaders_map);
   // Call once at startup, after the GeoIP locator is set. If there is a fleet configuration, builds and
@@ -58,6 +63,9 @@ class ZoneUpdater {
     std::shared_ptr<const ClientAreaIndex> areas;
     std::vector<wire::RegionHealthVerdict> verdicts;
     std::vector<std::string> draining;
+    std::vector<std::string> local_drains;
+    bool is_leader_restored = false;  // true if set_own_steering() was on at any time since the last build
+    control::steering::MapFollower follower;
     QuicProbeResults quic;
     std::shared_ptr<const steering::SteeringMap> leaders_map;
     std::shared_ptr<const steering::SteeringMap> map;  // the steering map most recently in use
@@ -82,6 +90,7 @@ class ZoneUpdater {
   bool fails_open_ = false;
   bool has_begun_ = false;
   bool has_zone_ = false;
+  bool is_own_steering_ = false;
   bool is_building_ = false;
   bool rebuild_pending_ = false;  // an input changed during the current build, so another build must follow
   Timer step_;

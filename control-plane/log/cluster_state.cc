@@ -35,6 +35,7 @@ const ClusterState::EntryKind* ClusterState::find_entry_kind(std::string_view na
       {"token-revoked", false, &ClusterState::apply_token_revoked_entry},
       {"leader", false, &ClusterState::apply_leader_change_entry},
       {"era", true, &ClusterState::apply_new_era_entry},
+      {RecoveryDecisions::kKind, false, &ClusterState::apply_recovery_entry},
       {"config", true, &ClusterState::apply_config_entry},
       {"config-part", true, &ClusterState::apply_config_entry},
       {"rollout", true, &ClusterState::apply_config_entry},

@@ -14,6 +14,7 @@
 #include "control-plane/log/join_state.h"
 #include "control-plane/log/log_entry.h"
 #include "control-plane/log/membership.h"
+#include "control-plane/log/recovery_decisions.h"
 #include "control-plane/log/region_verdicts.h"
 #include "control-plane/log/secret_state.h"
 #include "control-plane/log/steering_state.h"
@@ -99,6 +100,7 @@ class ClusterState {
   // Returns the ACME account and the host certificates.
   const CertificateState& certificates() const { return certificates_; }
   const SecretState& secrets() const { return secrets_; }
+  const RecoveryDecisions& recovery_decisions() const { return decisions_; }
 
   const IdempotencyKeyCache& idempotency_keys() const { return idempotency_keys_; }
 
@@ -152,6 +154,7 @@ class ClusterState {
   bool apply_new_era_entry(const LogEntry& entry);
   bool apply_config_entry(const LogEntry& entry);
   bool apply_membership_entry(const LogEntry& entry);
+  bool apply_recovery_entry(const LogEntry& entry) { return decisions_.apply(entry); }
   bool apply_join_entry(const LogEntry& entry) { return joins_.apply(entry); }
   bool apply_health_verdict_entry(const LogEntry& entry) { return verdicts_.apply(entry); }
   bool apply_steering_map_entry(const LogEntry& entry) { return steering_.apply_steering_map_entry(entry); }
@@ -179,6 +182,7 @@ class ClusterState {
   SteeringState steering_;
   CertificateState certificates_;
   SecretState secrets_;
+  RecoveryDecisions decisions_;
   IdempotencyKeyCache idempotency_keys_;
   std::uint64_t era_ = 0;
 };

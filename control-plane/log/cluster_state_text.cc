@@ -69,6 +69,7 @@ std::string ClusterState::to_snapshot_json() const {
   steering_.write_snapshot_json(writer, false);
   certificates_.write_snapshot_json(writer);
   secrets_.write_snapshot_json(writer);
+  decisions_.write_snapshot_json(writer);
   writer.end_object();
   return text;
 }
@@ -127,6 +128,7 @@ Result<ClusterState> ClusterState::parse(std::string_view text) {
   state.steering_.read_snapshot_json(fields);
   state.certificates_.read_snapshot_json(fields);
   state.secrets_.read_snapshot_json(fields);
+  state.decisions_.read_snapshot_json(fields);
   if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return state;
 }

@@ -37,6 +37,20 @@ void add_old_geo_files(const std::string& server, const wire::NameServerReport& 
   }
 }
 
+void add_local_drains(const std::string& server, const wire::NameServerReport& report,
+                      std::vector<FleetProblem>& problems) {
+  for (const std::string& region : report.drains) {
+    auto same = std::find_if(problems.begin(), problems.end(), [&](const FleetProblem& each) {
+      return each.is(wire::ProblemKind::kRegionWithheld) && each.subject == region;
+    });
+    if (same == problems.end())
+      same = problems.insert(same, make_fleet_problem(wire::ProblemKind::kRegionWithheld, region,
+                                                      "The region was drained without the control plane."));
+    same->regions = {region};
+    same->add_detail("The name server " + server + " drains it.");
+  }
+}
+
 FleetProblem make_all_dead_problem(const std::vector<NameServerStatus>& servers) {
   std::vector<std::string> names;
   std::int64_t last_ms = 0;
@@ -155,6 +169,7 @@ std::vector<NameServerStatus> NameServerRoster::list_by_heartbeats(std::vector<F
       server.since_ms = is_known_up ? std::min(server.since_ms, process.up_since_ms) : process.up_since_ms;
       server.state = NameServerState::kUp;
       add_old_geo_files(server.name, process.report, problems);
+      add_local_drains(server.name, process.report, problems);
     } else if (server.state != NameServerState::kUp) {
       server.state = NameServerState::kDead;
       server.since_ms = std::max(server.since_ms, process.heard_wall_ms);
@@ -200,6 +215,13 @@ std::vector<NameServerStatus> NameServerRoster::evaluate(std::vector<FleetProble
   all_dead->scope.clear();
   problems.push_back(*std::move(all_dead));
   return servers;
+}
+
+bool NameServerRoster::has_local_drain(const std::string& region) const {
+  return std::any_of(processes_.begin(), processes_.end(), [&](const auto& each) {
+    const std::vector<std::string>& drains = each.second.report.drains;
+    return std::find(drains.begin(), drains.end(), region) != drains.end();
+  });
 }
 
 }  // namespace meridian::control

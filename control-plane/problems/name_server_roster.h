@@ -47,6 +47,7 @@ class NameServerRoster {
   // Records a registration as an observer, which is the only sign of life from an older release.
   void record_registration(const std::string& peer_ip, std::int64_t now_ms, std::int64_t wall_ms);
 
+  bool has_local_drain(const std::string& region) const;
   // Returns the name servers. Replaces the name server problems that outside checks have put into `problems`
   // with those that follow from both sources.
   std::vector<NameServerStatus> evaluate(std::vector<FleetProblem>& problems, std::int64_t now_ms);

@@ -144,8 +144,13 @@ std::vector<FleetProblem> detect_node_problems(const NodeProblemInput& input) {
     if (kept != nullptr && kept->verdict.state != wire::RegionHealthState::kUp)
       found.push_back(make_verdict_problem(region, *kept));
     detect_edge_problems(region, sum, troubled[region], found);
-    // A drained region gets no clients, so its edges may be stopped for maintenance.
-    if (input.state.steering_state().drains().contains(region)) {
+    const SteeringState::Drains& drains = input.state.steering_state().drains();
+    if (drains.contains(region) && drains.at(region).author == SteeringState::kFailbackAuthor) {
+      if (found.size() == first_of_region)
+        found.push_back(make_region_problem(wire::ProblemKind::kRegionWithheld, region,
+                                            "The region has recovered, and `failback` is manual."));
+    } else if (drains.contains(region)) {
+      // A drained region gets no clients, so its edges may be stopped for maintenance.
       for (std::size_t i = first_of_region; i < found.size(); ++i)
         found[i].severity = std::min(found[i].severity, wire::ProblemSeverity::kWarning);
     }

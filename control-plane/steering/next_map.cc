@@ -50,9 +50,8 @@ std::vector<unsigned> ramps(const std::vector<SteeringMap::Region>& regions, con
 
 // Returns true if a recovered region is still ramping up to its full share of clients.
 bool is_any_region_ramping_up(const SteeringMap& map, const SteeringSnapshot& now) {
-  return std::any_of(map.regions().begin(), map.regions().end(), [&](const SteeringMap::Region& region) {
-    return region.back_ms + 100 / kRampStep * now.ttl_ms > now.now_ms;
-  });
+  return std::any_of(map.regions().begin(), map.regions().end(),
+                     [&](const SteeringMap::Region& region) { return is_ramping_up(region, now); });
 }
 
 // Returns true if the next gradual traffic shift is due: one TTL has passed, or the clock was set backwards.
@@ -100,6 +99,10 @@ bool has_map_converged(const SteeringMap& before, const SteeringMap& after, cons
                                       [](const SteeringMap::Region& region) { return region.is_excluded; });
   return after == before && is_time_to_step(before, now) && !is_any_out &&
          !is_any_region_ramping_up(after, now);
+}
+
+bool is_ramping_up(const SteeringMap::Region& region, const SteeringSnapshot& now) {
+  return region.back_ms + 100 / kRampStep * now.ttl_ms > now.now_ms;
 }
 
 bool have_same_routing(const SteeringMap& a, const SteeringMap& b) {

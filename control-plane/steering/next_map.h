@@ -36,6 +36,9 @@ SteeringMap compute_converged_map(SteeringMap map, SteeringSnapshot& now);
 // compute_next_steering_map() on `before`.
 bool has_map_converged(const SteeringMap& before, const SteeringMap& after, const SteeringSnapshot& now);
 
+// Returns true if the region has recovered, and does not have its full share of clients yet.
+bool is_ramping_up(const SteeringMap::Region& region, const SteeringSnapshot& now);
+
 // Returns true if both maps send every client to the same region. Also compares which regions are out of
 // service, because that affects clients that an operator has pinned to a fixed region.
 bool have_same_routing(const SteeringMap& a, const SteeringMap& b);

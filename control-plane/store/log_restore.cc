@@ -114,16 +114,22 @@ Result<std::string> preserve_old_log(const std::string& path) {
   return kept;
 }
 
-}  // namespace
-
-Result<std::uint64_t> verify_log_backup(const std::string& path) {
+Result<ClusterState> read_backup(const std::string& path) {
   SqliteOptions options;
   options.is_read_only_backup = true;
   const auto file = SqliteLogFile::open(path, options);
   if (!file) return Failure(file.error());
-  const Result<ClusterState> state = read_state(**file);
+  Result<ClusterState> state = read_state(**file);
   if (!state) return Failure(state.error());
   if (state->last_applied_seq() == 0) return refuse("the log in it is empty");
+  return state;
+}
+
+}  // namespace
+
+Result<std::uint64_t> verify_log_backup(const std::string& path) {
+  const Result<ClusterState> state = read_backup(path);
+  if (!state) return Failure(state.error());
   return state->last_applied_seq();
 }
 
@@ -142,9 +148,13 @@ Result<RestoredLog> restore_backup(const std::string& backup, const std::string&
   RestoredLog restored;
   const auto prepare = [&]() -> Result<void> {
     if (auto copied = copy_file(backup, copy, folder.empty() ? "." : folder); !copied) return copied;
-    const auto seq = verify_log_backup(copy);
-    if (!seq) return cannot_restore(backup, copy, seq.error());
-    restored.seq = *seq;
+    const Result<ClusterState> state = read_backup(copy);
+    if (!state) return cannot_restore(backup, copy, state.error());
+    restored.seq = state->last_applied_seq();
+    for (const auto& [id, token] : state->tokens())
+      restored.credentials.push_back("token " + token.name + " (" + std::string(name_of(token.role)) + ")");
+    for (const auto& [name, token] : state->joins().tokens())
+      restored.credentials.push_back("join token " + name);
     if (auto marked = clear_wal_flag(copy); !marked) return marked;
     if (auto free = refuse_if_used(); !free) return free;
     if (!path_exists(path)) return {};

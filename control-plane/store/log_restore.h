@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "control-plane/store/sqlite_log_file.h"
 
@@ -13,8 +14,9 @@ namespace meridian::control {
 [[nodiscard]] Result<std::uint64_t> verify_log_backup(const std::string& path);
 
 struct RestoredLog {
-  std::uint64_t seq = 0;     // sequence number of the last entry
-  std::string old_log_path;  // path where the replaced log was preserved; empty if there was none
+  std::uint64_t seq = 0;                 // sequence number of the last entry
+  std::string old_log_path;              // path where the replaced log was preserved; empty if there was none
+  std::vector<std::string> credentials;  // describes each token and join token of the backup
 };
 // Replaces the log at `path`, which must not be in use, with a backup. The backup is copied and verified
 // first. After a crash, either the old or the new log is in place, intact.

@@ -646,6 +646,24 @@ groups:
           runbook: docs/runbooks/fleet.md#meridiannocommands
           runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridiannocommands'
           panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianLogRestored
+        expr: meridian:problem_start_timestamp_seconds{kind="log-restored"}
+        labels: { kind: log-restored, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "The fleet holds a newer state than the log{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Read `meridian recovery`, then keep or discard the newer state."
+          runbook: docs/runbooks/fleet.md#meridianlogrestored
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianlogrestored'
+          panel: "/d/meridian-fleet?viewPanel=38"
+      - alert: MeridianRegionWithheld
+        expr: meridian:problem_start_timestamp_seconds{kind="region-withheld"}
+        labels: { kind: region-withheld, severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
+        annotations:
+          summary: "A region waits for an operator to restore it{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"
+          description: "{{ with $labels.subject }}{{ . }}: {{ end }}Check the region, then run `meridian region restore REGION`."
+          runbook: docs/runbooks/fleet.md#meridianregionwithheld
+          runbook_url: '{{ or $externalLabels.docs_url "docs" }}/runbooks/fleet.md#meridianregionwithheld'
+          panel: "/d/meridian-fleet?viewPanel=38"
       - alert: MeridianEdgeFaults
         expr: meridian:problem_start_timestamp_seconds{kind="region-errors"}
         for: 1m
@@ -697,7 +715,7 @@ groups:
           panel: "/d/meridian-fleet?viewPanel=38"
       # Kinds of a later release.
       - alert: MeridianProblem
-        expr: meridian:problem_start_timestamp_seconds{kind!~"name-servers-dead|name-server-dead|host-not-resolved|region-unreachable|no-certificate|certificate-untrusted|check-failed|address-failing|no-healthy-address|http3-unreachable|host-not-served|app-errors|origin-certificate-invalid|origin-certificate-expiring|origin-not-resolved|origin-unreachable|origin-degraded|site-uncacheable|memcached-dead|geo-file-old|ssd-unusable|access-keys-unusable|config-refused|clock-wrong|region-dead|region-ill|region-in-doubt|traffic-vanished|region-over-capacity|edges-gone|no-commands|region-errors|site-errors|edges-late|edge-busy|rollout-halted"}
+        expr: meridian:problem_start_timestamp_seconds{kind!~"name-servers-dead|name-server-dead|host-not-resolved|region-unreachable|no-certificate|certificate-untrusted|check-failed|address-failing|no-healthy-address|http3-unreachable|host-not-served|app-errors|origin-certificate-invalid|origin-certificate-expiring|origin-not-resolved|origin-unreachable|origin-degraded|site-uncacheable|memcached-dead|geo-file-old|ssd-unusable|access-keys-unusable|config-refused|clock-wrong|region-dead|region-ill|region-in-doubt|traffic-vanished|region-over-capacity|edges-gone|no-commands|log-restored|region-withheld|region-errors|site-errors|edges-late|edge-busy|rollout-halted"}
         labels: { severity: '{{ if eq $labels.severity "critical" }}page{{ else }}ticket{{ end }}' }
         annotations:
           summary: "Problem {{ $labels.kind }}{{ with $labels.site }}, site {{ . }}{{ end }}{{ with $labels.region }}, region {{ . }}{{ end }}{{ with $labels.edge }}, edge {{ . }}{{ end }}: {{ $labels.cause }}"

@@ -56,4 +56,11 @@ std::int64_t reconnect_backoff_ms(std::uint64_t tries, std::size_t servers, std:
   return longest - full_jitter(longest / 2, random_bits);
 }
 
+std::unique_ptr<recovery::HoldReporter> ControlNodeClients::make_hold_reporter(
+    EventLoop& loop, std::function<void(const recovery::HoldAnswer&)> on_answer, Logger logger) {
+  return std::make_unique<recovery::HoldReporter>(recovery::HoldReporter::Dependencies{
+      loop, size(), [this](std::size_t node) -> http::HttpClient& { return client_at(node); },
+      [this] { return request_headers(); }, std::move(on_answer), std::move(logger)});
+}
+
 }  // namespace meridian::edge

@@ -8,6 +8,7 @@
 
 #include "lib/base/result.h"
 #include "lib/http/endpoints/client.h"
+#include "lib/recovery/hold_reporter.h"
 
 namespace meridian::edge {
 
@@ -31,6 +32,9 @@ class ControlNodeClients {
   void set_token(std::string token) { token_ = std::move(token); }
   // Returns the headers sent with every request: Authorization and User-Agent.
   std::string request_headers() const;
+  // The reporter must not outlive this object.
+  std::unique_ptr<recovery::HoldReporter> make_hold_reporter(
+      EventLoop& loop, std::function<void(const recovery::HoldAnswer&)> on_answer, Logger logger);
 
  private:
   std::vector<std::unique_ptr<http::HttpClient>> clients_;

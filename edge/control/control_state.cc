@@ -33,6 +33,9 @@ std::string ControlState::event_stream_query_string(bool wants_snapshot) const {
   std::string query = "?after=" + std::to_string(at.seq) + "&chain=" + wire::format_chain_checksum(at.chain) +
                       "&epoch=" + std::to_string(leader_epoch()) +
                       "&era=" + std::to_string(log_cursor_.log_era());
+  if (const recovery::HistoryMark mark = history_mark();
+      mark.config_version > 0 || retained_.report() != nullptr)
+    query.append("&").append(recovery::kMarkParameter).append("=").append(serialize(mark));
   if (wants_snapshot || may_lack_purges_) query += "&snapshot=true";
   return query;
 }
@@ -191,10 +194,16 @@ void ControlState::load_journal() {
   apply_purges(std::move(loading.purges), durable_.seq);
   update_revalidation_flag();
   if (is_fresh_) return;
-  for (ControlSubscriber* const subscriber : subscribers_) {
-    subscriber->on_snapshot(durable_.seq, loading.members, false);
-    for (const wire::ControlStreamEvent& delta : loading.deltas) subscriber->on_delta(delta);
-  }
+  const recovery::Sections sections = retained_.load(std::move(loading.members));
+  for (ControlSubscriber* const subscriber : subscribers_)
+    subscriber->on_snapshot(durable_.seq, sections, false);
+  for (const wire::ControlStreamEvent& delta : loading.deltas) notify_delta(delta);
+}
+
+void ControlState::notify_delta(const wire::ControlStreamEvent& delta) {
+  const std::optional<wire::ControlStreamEvent> filtered = retained_.filter_delta(delta);
+  if (!filtered) return;
+  for (ControlSubscriber* const subscriber : subscribers_) subscriber->on_delta(*filtered);
 }
 
 // Keeps the first `count` records of a damaged journal, plus a marker that purges may be missing. These
@@ -213,7 +222,7 @@ void ControlState::salvage_damaged_journal(std::size_t count) {
 // --- Applying events
 
 ControlState::ApplyResult ControlState::apply_events(std::span<const wire::ControlStreamEvent> events,
-                                                     bool is_answer) {
+                                                     bool is_answer, bool is_lost) {
   ApplyResult taken;
   Batch batch;
   for (std::size_t i = 0; i < events.size() && taken.all_applied; ++i) {
@@ -241,7 +250,8 @@ ControlState::ApplyResult ControlState::apply_events(std::span<const wire::Contr
       case EventRelation::kSnapshot:
       case EventRelation::kOtherHistory:
         persist_and_apply_batch(batch, taken);
-        apply_snapshot(event, *snapshot, taken.last_relation == EventRelation::kOtherHistory, taken);
+        apply_snapshot(event, *std::move(snapshot), taken.last_relation == EventRelation::kOtherHistory,
+                       is_lost && i == 0, taken);
         break;
       default:
         taken.all_applied = false;
@@ -329,8 +339,7 @@ void ControlState::apply_deltas(std::span<const wire::ControlStreamEvent* const>
   }
   if (!deltas.empty()) apply_purges(std::move(purges), deltas.back()->seq);
   for (const wire::ControlStreamEvent* const delta : deltas) {
-    if (delta->kind == "purge") continue;
-    for (ControlSubscriber* const subscriber : subscribers_) subscriber->on_delta(*delta);
+    if (delta->kind != "purge") notify_delta(*delta);
   }
 }
 
@@ -363,8 +372,14 @@ std::vector<ControlEventJournal::Record> ControlState::journal_records_for_snaps
   return kept.build_records();
 }
 
-void ControlState::apply_snapshot(const wire::ControlStreamEvent& event, const ControlPlaneSnapshot& snapshot,
-                                  bool is_other_history, ApplyResult& taken) {
+void ControlState::apply_snapshot(const wire::ControlStreamEvent& event, ControlPlaneSnapshot snapshot,
+                                  bool is_other_history, bool is_lost, ApplyResult& taken) {
+  // The version numbers of a held configuration belong to another history.
+  const bool was_holding = retained_.report() != nullptr;
+  const recovery::Sections sections = retained_.filter_snapshot(
+      snapshot.members, event.time_ms, is_lost ? std::optional(history_mark()) : std::nullopt);
+  snapshot.members.push_back(retained_.own_section());
+
   // Decide whether the snapshot's purges up to this edge's position are already applied. If not, apply all of
   // them. That includes a replaced log or a changed era (the base of the sequence numbers), because earlier
   // purges were numbered from the old base.
@@ -404,7 +419,7 @@ void ControlState::apply_snapshot(const wire::ControlStreamEvent& event, const C
   }
   update_revalidation_flag();
   for (ControlSubscriber* const subscriber : subscribers_)
-    subscriber->on_snapshot(event.seq, snapshot.members, is_other_history);
+    subscriber->on_snapshot(event.seq, sections, is_other_history || was_holding);
 }
 
 void ControlState::compact_journal() {

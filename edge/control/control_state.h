@@ -14,6 +14,7 @@
 #include "edge/control/purge_sink.h"
 #include "edge/control/recent_event_buffer.h"
 #include "edge/tiers/ssd/disk.h"
+#include "lib/recovery/retained_state.h"
 #include "lib/wire/event.h"
 #include "lib/wire/json.h"
 #include "lib/wire/report.h"
@@ -113,7 +114,15 @@ class ControlState {
   };
   // Persists and applies events from the control plane. Set `is_answer` if `events` begins a new stream, and
   // that stream was requested from this edge's current log position. See EventLogCursor::classify_event().
-  ApplyResult apply_events(std::span<const wire::ControlStreamEvent> events, bool is_answer);
+  // Set `is_lost` if that stream's response had the header recovery::kLostField.
+  ApplyResult apply_events(std::span<const wire::ControlStreamEvent> events, bool is_answer,
+                           bool is_lost = false);
+
+  // Subscribers get all events through this filter.
+  recovery::RetainedState& retained_state() { return retained_; }
+  recovery::HistoryMark history_mark() const {
+    return retained_.mark_at(log_cursor_.log_era(), log_cursor_.position().seq, log_cursor_.position().chain);
+  }
 
   // Returns the reason why the journal cannot be written, or "" if it can.
   const std::string& journal_error() const { return journal_error_; }
@@ -141,8 +150,8 @@ class ControlState {
   void load_journal();
   void salvage_damaged_journal(std::size_t count);
   void persist_and_apply_batch(Batch& batch, ApplyResult& taken);
-  void apply_snapshot(const wire::ControlStreamEvent& event, const ControlPlaneSnapshot& snapshot,
-                      bool is_other_history, ApplyResult& taken);
+  void apply_snapshot(const wire::ControlStreamEvent& event, ControlPlaneSnapshot snapshot,
+                      bool is_other_history, bool is_lost, ApplyResult& taken);
   std::vector<ControlEventJournal::Record> journal_records_for_snapshot(const wire::ControlStreamEvent& event,
                                                                         const ControlPlaneSnapshot& snapshot,
                                                                         bool is_other_history) const;
@@ -154,6 +163,7 @@ class ControlState {
                            std::vector<SequencedPurge>& to);
   void apply_purges(std::vector<SequencedPurge> purges, std::uint64_t up_to_seq);
   void apply_deltas(std::span<const wire::ControlStreamEvent* const> deltas);
+  void notify_delta(const wire::ControlStreamEvent& delta);
   void update_revalidation_flag();
 
   ssd::Disk& disk_;
@@ -166,6 +176,7 @@ class ControlState {
   // The readable records of a damaged journal. They replace the journal at the next write.
   std::vector<ControlEventJournal::Record> salvaged_;
   EventLogCursor log_cursor_;
+  recovery::RetainedState retained_;
   LogPosition durable_;
   // True while the journal may not be on disk, for example only in the page cache; nothing is acknowledged
   // then.

@@ -30,6 +30,8 @@ EventStreamClient::EventStreamClient(EventLoop& loop, ControlNodeClients& server
       on_events_applied_(std::move(on_events_applied)),
       on_refused_(std::move(on_refused)),
       logger_(std::move(logger)),
+      hold_reporter_(servers.make_hold_reporter(
+          loop, [this](const recovery::HoldAnswer& answer) { on_hold_answer(answer); }, logger_)),
       deferred_apply_(loop, [this] { apply_pending_events(); }),
       retry_(loop, [this] { connect(); }),
       stable_timer_(loop, [this] { tries_ = 0; }),
@@ -73,6 +75,7 @@ void EventStreamClient::on_head(const http::ResponseHead& head) {
                                    std::to_string(head.status),
                                true);
   is_answered_ = true;
+  is_lost_ = head.fields.find(recovery::kLostField) != nullptr;
   ++counts_.connects;
 }
 
@@ -102,7 +105,9 @@ void EventStreamClient::apply_pending_events() {
   if (asked_from && !is_answer && events.front().type == wire::ControlStreamEvent::Type::kHeartbeat)
     events = events.subspan(1);
   if (events.empty()) return;
-  const ControlState::ApplyResult taken = state_.apply_events(events, is_answer);
+  const ControlState::ApplyResult taken =
+      state_.apply_events(events, is_answer, std::exchange(is_lost_, false));
+  hold_reporter_->set_report(state_.retained_state().report());
   counts_.events += taken.applied;
   // Mark the stream as up once it has reached this edge's log position. Its hash chain matches there, which
   // also confirms any events that came from neighboring edges.
@@ -137,6 +142,12 @@ void EventStreamClient::apply_pending_events() {
   on_events_applied_();
   if (state_.should_request_snapshot() && !snapshot_timer_.is_armed())
     snapshot_timer_.arm(static_cast<std::int64_t>(loop_.random().next_u64() % kSnapshotJitterMs));
+}
+
+void EventStreamClient::on_hold_answer(const recovery::HoldAnswer& answer) {
+  if (!is_up_ || !state_.retained_state().apply_answer(answer, state_.history_mark(), loop_.now_ms())) return;
+  wants_snapshot_ = true;
+  reopen_stream();
 }
 
 void EventStreamClient::reopen_stream() {

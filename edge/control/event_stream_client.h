@@ -73,6 +73,7 @@ class EventStreamClient {
   void on_head(const http::ResponseHead& head);
   void on_bytes(std::string_view bytes);
   void apply_pending_events();
+  void on_hold_answer(const recovery::HoldAnswer& answer);
   void close_and_reconnect(std::string why, bool for_next);
 
   EventLoop& loop_;
@@ -83,6 +84,7 @@ class EventStreamClient {
   // Called when a node rejects this edge's certificate, or the edge rejects the node's.
   const std::function<void()> on_refused_;
   const Logger logger_;
+  const std::unique_ptr<recovery::HoldReporter> hold_reporter_;
   std::size_t server_ = 0;
   std::unique_ptr<AsyncOperation> stream_;
   std::unique_ptr<wire::EventStreamParser> lines_;
@@ -90,6 +92,7 @@ class EventStreamClient {
   bool is_answered_ = false;
   // The log position from which the stream was requested; cleared when its first event arrives.
   std::optional<LogPosition> asked_from_;
+  bool is_lost_ = false;  // the node's log lacks `asked_from_`
   bool is_up_ = false;
   bool wants_snapshot_ = false;
   std::uint64_t tries_ = 0;  // connection attempts since the last stable stream

@@ -41,4 +41,14 @@ Result<void> SecretFolder::remove(std::string_view name) const {
   return {};
 }
 
+std::optional<recovery::HistoryMark> SecretFolder::read_mark() const {
+  // A lost folder does not mean that all secrets were removed.
+  if (std::error_code error; !std::filesystem::exists(path_, error)) return std::nullopt;
+  return recovery::parse_history_mark(read_private_file(path_ + ".mark").value_or(std::nullopt).value_or(""));
+}
+
+Result<void> SecretFolder::write_mark(const recovery::HistoryMark& mark) const {
+  return write_private_file(path_ + ".mark", serialize(mark));
+}
+
 }  // namespace meridian::edge

@@ -2,11 +2,13 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "lib/base/result.h"
+#include "lib/recovery/messages.h"
 
 namespace meridian::edge {
 
@@ -25,6 +27,10 @@ class SecretFolder {
   // Replaces the file atomically, unless it already has this value.
   [[nodiscard]] Result<void> write(std::string_view name, std::string_view value) const;
   [[nodiscard]] Result<void> remove(std::string_view name) const;
+
+  // The mark identifies the log entry that last changed the secrets. It is stored beside the folder.
+  std::optional<recovery::HistoryMark> read_mark() const;
+  [[nodiscard]] Result<void> write_mark(const recovery::HistoryMark& mark) const;
 
  private:
   const std::string path_;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "lib/base/digest.h"
 #include "lib/wire/secret.h"
 
 namespace meridian::edge {
@@ -20,6 +21,11 @@ Result<std::unique_ptr<SecretStreamClient>> SecretStreamClient::start(Dependenci
                                             std::to_string(system_random().next_u64()), client->deps_.tls);
   if (!servers) return Failure(servers.error());
   client->servers_ = *std::move(servers);
+  client->hold_reporter_ = client->servers_->make_hold_reporter(
+      *client->loop_,
+      [self = client.get()](const recovery::HoldAnswer& answer) { self->on_hold_answer(answer); },
+      client->deps_.logger);
+  client->mark_ = client->deps_.folder.read_mark();
   client->reconnect_.arm(0);
   client->thread_.start("secrets", *client->loop_);
   return client;
@@ -28,13 +34,15 @@ Result<std::unique_ptr<SecretStreamClient>> SecretStreamClient::start(Dependenci
 void SecretStreamClient::open_stream() {
   http::ClientRequest request;
   request.target = wire::kSecretStreamPath;
+  if (mark_)
+    request.target.append("?").append(recovery::kMarkParameter).append("=").append(serialize(*mark_));
   request.fields = servers_->request_headers();
   request.timeout_ms = deps_.link.timeout_ms;
   request.idle_timeout_ms = deps_.link.silence_ms;
   partial_line_.clear();
   values_.clear();
   stream_ = servers_->client_at(server_).send_streaming(
-      std::move(request), {.on_head = [this](const http::ResponseHead& head) { on_head(head.status); },
+      std::move(request), {.on_head = [this](const http::ResponseHead& head) { on_head(head); },
                            .on_bytes = [this](std::string_view bytes) { on_bytes(bytes); },
                            .on_end =
                                [this](const Result<void>& ended) {
@@ -42,8 +50,41 @@ void SecretStreamClient::open_stream() {
                                }});
 }
 
-void SecretStreamClient::on_head(int status) {
-  if (status == 200) return;
+void SecretStreamClient::hold_secrets() {
+  recovery::Records records;
+  wire::JsonWriter writer(records[recovery::kSecretsKey]);
+  writer.begin_array();
+  for (const auto& [name, value] : deps_.folder.read_all())
+    writer.begin_array().string(name).string(to_base64(*value)).end_array();
+  writer.end_array();
+  hold_reporter_->set_report(std::make_shared<const recovery::HoldReport>(
+      recovery::HoldReport{*mark_, recovery::digest_of(records), std::move(records)}));
+  // The edge keeps asking for the stream, because a newer backup may be restored next.
+  constexpr std::int64_t kRetryWhileHoldingMs = 60'000;
+  stream_.reset();
+  servers_->reset_connections();
+  reconnect_.arm(kRetryWhileHoldingMs);
+}
+
+void SecretStreamClient::on_hold_answer(const recovery::HoldAnswer& answer) {
+  if (answer.released.empty()) return;
+  // The entry 0 is in every log. A node reads its store before it accepts any mark, so it cannot lag.
+  mark_ = recovery::HistoryMark();
+  hold_reporter_->set_report(nullptr);
+  reconnect_.arm(0);
+}
+
+void SecretStreamClient::store_mark(std::string_view text) {
+  const std::optional<recovery::HistoryMark> mark = recovery::parse_history_mark(text);
+  if (!mark || std::exchange(mark_, mark) == mark) return;
+  if (const auto written = deps_.folder.write_mark(*mark); !written)
+    deps_.logger.error("cannot store the log position of the secrets: " + written.error().context);
+}
+
+void SecretStreamClient::on_head(const http::ResponseHead& head) {
+  if (mark_ && head.fields.find(recovery::kLostField) != nullptr) return hold_secrets();
+  const int status = head.status;
+  if (status == 200) return hold_reporter_->set_report(nullptr);
   if (status != 404) return on_stream_lost("the node answers with status " + std::to_string(status));
   // A node of an older release has accepted no reference to a secret, so no version needs to wait for one.
   deps_.on_received({nullptr, UINT64_MAX});
@@ -70,6 +111,7 @@ Result<void> SecretStreamClient::handle_line(std::string_view line) {
     return fail(ErrorCode::kTooLarge, ErrorSource::kOperator, "the node sends too many secrets");
   }
   if (event->type != wire::SecretEvent::Type::kCurrent) return {};
+  store_mark(event->mark);
   const bool is_new_version = std::exchange(config_version_, event->config_version) != event->config_version;
   if (const std::optional<std::vector<std::string>>& names = event->names) {
     SecretValues listed;

@@ -38,7 +38,11 @@ class SecretStreamClient {
  private:
   SecretStreamClient(Dependencies parts, std::unique_ptr<EventLoop> loop);
   void open_stream();
-  void on_head(int status);
+  void on_head(const http::ResponseHead& head);
+  // Keeps the stored secrets, and reports them until a node releases them.
+  void hold_secrets();
+  void on_hold_answer(const recovery::HoldAnswer& answer);
+  void store_mark(std::string_view text);
   void on_bytes(std::string_view bytes);
   [[nodiscard]] Result<void> handle_line(std::string_view line);
   void on_stream_lost(const std::string& why);
@@ -47,6 +51,8 @@ class SecretStreamClient {
   const std::unique_ptr<EventLoop> loop_;
   const std::unique_ptr<Resolver> resolver_;
   std::unique_ptr<ControlNodeClients> servers_;
+  std::unique_ptr<recovery::HoldReporter> hold_reporter_;
+  std::optional<recovery::HistoryMark> mark_;
   std::unique_ptr<AsyncOperation> stream_;
   Timer reconnect_;
   std::size_t server_ = 0;

@@ -17,6 +17,12 @@ std::string serialize(const NameServerReport& report) {
     writer.key("observer").string(report.health->observer).key("region").string(report.health->region);
     write(report.health->view, writer.key("sight"));
   }
+  if (!report.drains.empty()) {
+    writer.key("drains").begin_array();
+    for (std::size_t i = 0; i < std::min(report.drains.size(), kMaxNameServerReportItems); ++i)
+      writer.string(report.drains[i]);
+    writer.end_array();
+  }
   writer.key("listen").begin_array();
   for (std::size_t i = 0; i < std::min(report.listen.size(), kMaxNameServerReportItems); ++i)
     writer.string(truncate_utf8(report.listen[i], kMaxProblemNameBytes));
@@ -42,6 +48,13 @@ Result<NameServerReport> parse_name_server_report(std::string_view text) {
   fields.allow_unknown();
   NameServerReport report;
   report.host = fields.read_string("host", 0, kMaxProblemNameBytes);
+  if (const Json* const drains =
+          fields.has_member("drains") ? fields.read_array("drains", kMaxNameServerReportItems) : nullptr) {
+    for (const Json& region : drains->items()) {
+      if (!is_edge_name(region.text())) fields.report_invalid("drains", "must have names of regions");
+      report.drains.push_back(region.text());
+    }
+  }
   if (const Json* const listen = fields.read_array("listen", kMaxNameServerReportItems)) {
     for (const Json& address : listen->items()) {
       if (!address.is_kind(Json::Kind::kString) || address.text().size() > kMaxProblemNameBytes)

@@ -32,6 +32,7 @@ struct NameServerReport {
   std::vector<std::string> listen;  // the IP addresses at which the server answers queries
   std::vector<OldGeoFile> old_geo_files;
   std::optional<NameServerHealthReport> health = {};  // the members "observer", "region" and "sight"
+  std::vector<std::string> drains = {};  // the regions that are drained at this server only
   bool operator==(const NameServerReport&) const = default;
 };
 

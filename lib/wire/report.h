@@ -65,7 +65,7 @@ struct RejectedConfigVersion {
 // A control node sends its format version in the kLogFormatField header of every response to an edge's status
 // report.
 inline constexpr std::uint64_t kFirstLogFormat = 1;
-inline constexpr std::uint64_t kLogFormat = 3;
+inline constexpr std::uint64_t kLogFormat = 4;
 inline constexpr std::string_view kLogFormatField = "Meridian-Log-Format";
 
 // A control node that cannot, or may not be able to, read entries of kLogFormat. Control nodes do not

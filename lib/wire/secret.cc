@@ -35,6 +35,7 @@ std::string serialize(const SecretEvent& event) {
     writer.string("secret").key("name").string(event.name).key("value").string(to_base64(event.value));
   } else {
     writer.string("current").key("config_version").number(event.config_version);
+    if (!event.mark.empty()) writer.key("mark").string(event.mark);
   }
   if (event.names) {
     writer.key("names").begin_array();
@@ -64,6 +65,7 @@ Result<SecretEvent> parse_secret_event(std::string_view line) {
   } else if (type == "current") {
     event.type = SecretEvent::Type::kCurrent;
     event.config_version = fields.read_number("config_version");
+    event.mark = fields.read_string_or("mark", "", 256);
     if (const Json* const all =
             fields.has_member("names") ? fields.read_array("names", kMaxSecrets) : nullptr) {
       std::vector<std::string>& names = event.names.emplace();

@@ -44,6 +44,7 @@ struct SecretEvent {
   // version have been sent.
   std::uint64_t config_version = 0;
   std::optional<std::vector<std::string>> names = {};  // kCurrent only
+  std::string mark = {};  // kCurrent only: a recovery::HistoryMark; empty from older releases
   bool operator==(const SecretEvent&) const = default;
 };
 

@@ -45,6 +45,7 @@ struct ControlNode::Running final : private control::LogObserver {
         api(*loop, log, rates, handlers.handlers_by_route_group()),
         server(*loop, api, {}) {
     log.add_observer(*this);
+    api.set_held_states(handlers.held_states());
     store.set_cut_off(node.is_cut_off_);
     node.internet_.listen(node.machine_, kApiPort, *loop,
                           [this](std::unique_ptr<Stream> stream) { server.accept(std::move(stream)); });

@@ -277,6 +277,12 @@ void ConfigRoutes::apply_validated_config(const ApiRequest& request, ValidatedCo
 void ConfigRoutes::append_config_version(const ApiRequest& request, const LogCommand& like,
                                          wire::ConfigLogEntry entry, const MatchesRequest& is_wanted) {
   const std::uint64_t version = entry.version;
+  // After a restore, only the text that the edges already run may be applied. It needs no roll-out.
+  const auto refusal =
+      parts_.held == nullptr ? std::nullopt : parts_.held->refuse_change_of(recovery::kConfigKey);
+  if (refusal && (entry.restores != 0 || !parts_.held->is_held_config(entry.digest)))
+    return request.respond(*refusal);
+  const std::size_t stages_to_skip = refusal ? entry.plan.stages.size() : 0;
   append_config(parts_.log, like, std::move(entry),
                 [this, request, version, key = like.key, is_wanted](const Result<AppendReceipt>& receipt) {
                   if (receipt)
@@ -290,6 +296,12 @@ void ConfigRoutes::append_config_version(const ApiRequest& request, const LogCom
                         return answer ? answer : conflict_response();
                       });
                 });
+  for (std::size_t stage = 1; stage <= stages_to_skip; ++stage) {
+    const auto step = stage < stages_to_skip ? wire::RolloutStep::kStage : wire::RolloutStep::kFinish;
+    parts_.log.append(make_log_command_for_caller(
+                          request, "rollout", serialize(wire::RolloutLogEntry{version, step, stage, "", {}})),
+                      [](const Result<AppendReceipt>&) {});
+  }
 }
 
 void ConfigRoutes::roll_back_config(const ApiRequest& request, CheckedSecrets checked) {

@@ -9,6 +9,7 @@
 
 #include "control-plane/api/configuration/config_change.h"
 #include "control-plane/api/configuration/older_nodes.h"
+#include "control-plane/api/recovery/held_states.h"
 #include "control-plane/api/server/api_request.h"
 #include "control-plane/api/server/work_queue.h"
 #include "control-plane/cluster/cluster_log.h"
@@ -39,6 +40,7 @@ class ConfigRoutes final : public RouteHandler {
     const SecretCipher* cipher = nullptr;  // nullptr if this node has no TLS or no cluster key
     // Like `thread`, for plans. Any viewer can ask for one, which must delay no other computation.
     BlockingThread* plan_thread = nullptr;
+    HeldStates* held = nullptr;
   };
   // `max_checks` limits each of the two validation queues, for apply and for plan requests.
   ConfigRoutes(const Dependencies& parts, std::size_t max_checks)

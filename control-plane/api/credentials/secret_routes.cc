@@ -43,14 +43,20 @@ ApiResponse no_such_secret_response() {
 }  // namespace
 
 SecretRoutes::SecretRoutes(Dependencies parts)
-    : parts_(std::move(parts)), streams_(parts_.loop, parts_.log, parts_.heartbeat_ms, parts_.logger) {}
+    : parts_(std::move(parts)),
+      streams_(parts_.loop, parts_.log, parts_.history, parts_.heartbeat_ms, parts_.logger) {}
 
 void SecretRoutes::handle(RouteId route, const ApiRequest& request) {
   if (route == RouteId::kSecrets) return list_secrets(request);
   if (route != RouteId::kRemoveSecret && parts_.cipher == nullptr)
     return request.respond(problem_response(
         409, "no-cluster-key", "Secrets need control nodes with `tls` and a cluster key (`cluster_key`)."));
-  if (route == RouteId::kFollowSecrets) return streams_.open_stream(request, *parts_.cipher);
+  if (route == RouteId::kFollowSecrets) {
+    // The edge may have got newer secrets from another node.
+    return parts_.log.poll_for_new_entries([this, request] {
+      if (request.call->is_client_connected()) streams_.open_stream(request, *parts_.cipher);
+    });
+  }
   if (!wire::is_secret_name(request.id))
     return request.respond(
         problem_response(400, "invalid-secret", "A name has " + std::string(wire::kSecretNameSyntax) + "."));

@@ -19,6 +19,7 @@ class SecretRoutes final : public RouteHandler {
   struct Dependencies {
     EventLoop& loop;
     ClusterLog& log;
+    const LogHistory& history;
     const SecretCipher* cipher = nullptr;  // nullptr if this node has no TLS or no cluster key
     BlockingThread* thread = nullptr;      // parses configurations; if nullptr, the event loop does
     std::int64_t heartbeat_ms = 0;

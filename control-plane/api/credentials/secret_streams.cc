@@ -24,9 +24,11 @@ void send_secret_event(ApiCall& call, const wire::SecretEvent& event) {
 
 }  // namespace
 
-SecretStreams::SecretStreams(EventLoop& loop, ClusterLog& log, std::int64_t heartbeat_ms, Logger logger)
+SecretStreams::SecretStreams(EventLoop& loop, ClusterLog& log, const LogHistory& history,
+                             std::int64_t heartbeat_ms, Logger logger)
     : loop_(loop),
       log_(log),
+      history_(history),
       heartbeat_ms_(heartbeat_ms),
       logger_(std::move(logger)),
       update_soon_(loop, [this] { update_all_subscribers(); }),
@@ -43,6 +45,13 @@ void SecretStreams::open_stream(const ApiRequest& request, const SecretCipher& c
   if (!request.edge) return request.respond(problem_response(403, "forbidden", "Only edges get secrets."));
   if (!log_.is_up_to_date())
     return request.respond(problem_response(503, "unavailable", "This node's log is not current."));
+  const auto mark = recovery::parse_history_mark(
+      parse_query_param(request.query, recovery::kMarkParameter).value.value_or(""));
+  if (mark && history_.has_lost_secrets(*mark, *log_.state())) {
+    ApiResponse refusal = problem_response(409, "log-restored", "The edge has newer secrets than the log.");
+    http::append_field(refusal.fields, recovery::kLostField, "?1");
+    return request.respond(refusal);
+  }
   ApiCall* const call = request.call.get();
   subscribers_[call] = {request.call, *request.edge, &cipher};
   call->set_stream_callbacks([this] { update_soon_.schedule(); }, [this, call] { subscribers_.erase(call); });
@@ -94,6 +103,7 @@ bool SecretStreams::send_pending_events(Subscriber& subscriber) {
   }
   subscriber.current_seq = secrets.last_change_seq();
   subscriber.current_version = current.config_version;
+  current.mark = serialize(history_.secrets_mark(state));
   send_secret_event(call, current);
   return true;
 }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <unordered_map>
 
+#include "control-plane/api/recovery/log_history.h"
 #include "control-plane/api/server/api_request.h"
 #include "control-plane/cluster/secret_cipher.h"
 #include "lib/base/logger.h"
@@ -15,7 +16,8 @@ namespace meridian::control {
 // edge that shows its certificate. Runs on the log's event loop.
 class SecretStreams final : private LogObserver {
  public:
-  SecretStreams(EventLoop& loop, ClusterLog& log, std::int64_t heartbeat_ms, Logger logger);
+  SecretStreams(EventLoop& loop, ClusterLog& log, const LogHistory& history, std::int64_t heartbeat_ms,
+                Logger logger);
   ~SecretStreams();
   SecretStreams(const SecretStreams&) = delete;
   SecretStreams& operator=(const SecretStreams&) = delete;
@@ -45,6 +47,7 @@ class SecretStreams final : private LogObserver {
 
   EventLoop& loop_;
   ClusterLog& log_;
+  const LogHistory& history_;
   const std::int64_t heartbeat_ms_;
   const Logger logger_;
   std::string logged_error_;

@@ -54,10 +54,11 @@ EdgeEventStreams::~EdgeEventStreams() {
 
 void EdgeEventStreams::on_entries_applied(const std::shared_ptr<const ClusterState>& state,
                                           std::span<const LogEntry> entries) {
+  for (const LogEntry& entry : entries) history_.add(entry);
   // Send all edges a snapshot when a new log era begins, because they learn of a new era only from a
   // snapshot.
   if (std::any_of(entries.begin(), entries.end(), [](const LogEntry& entry) { return entry.kind == "era"; }))
-    return on_state_reloaded(state);
+    return restart_with_snapshot(state);
   for (const LogEntry& entry : entries) {
     if (ClusterState::is_sent_to_edges(entry.kind)) append_event(entry);
   }
@@ -80,8 +81,6 @@ void EdgeEventStreams::append_event(const LogEntry& entry) {
   event.body = entry.payload;
   lines_.push_back({event.seq, event.chain, encode_event(event), event.epoch});
   kept_bytes_ += lines_.back().bytes.size;
-  positions_.push_back({event.seq, event.chain});
-  if (positions_.size() > kMaxPositions) positions_.pop_front();
   last_seq_ = event.seq;
   last_chain_ = event.chain;
   ++counts_.events;
@@ -98,6 +97,11 @@ void EdgeEventStreams::evict_old_events() {
 }
 
 void EdgeEventStreams::on_state_reloaded(const std::shared_ptr<const ClusterState>& state) {
+  history_.reset(*state);
+  restart_with_snapshot(state);
+}
+
+void EdgeEventStreams::restart_with_snapshot(const std::shared_ptr<const ClusterState>& state) {
   // Force a snapshot for every edge: an edge gets one if its next event index is below `first_number_`. The +
   // 1 makes that true even for edges that were up to date.
   first_number_ += lines_.size() + 1;
@@ -105,7 +109,6 @@ void EdgeEventStreams::on_state_reloaded(const std::shared_ptr<const ClusterStat
   kept_bytes_ = 0;
   last_seq_ = floor_seq_ = state->last_seq_sent_to_edges();
   last_chain_ = floor_chain_ = state->edge_entries_running_checksum();
-  positions_.assign(1, {last_seq_, last_chain_});
   replace_cached_snapshot(std::nullopt);
   end_revoked_streams(*state);
   send_pending_to_all();
@@ -207,11 +210,7 @@ bool EdgeEventStreams::position_reveals_lost_entries(const Position& position) c
   if (*position.era > state.era())
     return *position.era / 1000 <= static_cast<std::uint64_t>(loop_.wall_ms() + kMaxClockErrorMs);
   if (position.seq > last_seq_ || position.epoch > state.leader_epoch()) return true;
-  const auto place =
-      std::lower_bound(positions_.begin(), positions_.end(), position.seq,
-                       [](const EventPosition& one, std::uint64_t seq) { return one.seq < seq; });
-  if (place == positions_.begin() && place->seq != position.seq) return false;
-  return place->seq != position.seq || place->chain != *position.chain;
+  return !history_.has_event(position.seq, *position.chain).value_or(true);
 }
 
 void EdgeEventStreams::add_follower(const std::shared_ptr<ApiCall>& call, const std::optional<Position>& from,

@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "control-plane/api/recovery/log_history.h"
 #include "control-plane/api/server/api_call.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "lib/base/bytes.h"
@@ -74,22 +75,16 @@ class EdgeEventStreams final : private LogObserver {
   // Ends all streams, for shutdown.
   void end_all_streams();
 
+  const LogHistory& history() const { return history_; }
   std::size_t follower_count() const { return followers_.size(); }
   const Counts& stream_counters() const { return counts_; }
 
  private:
-  // Maximum number of (seq, checksum) positions remembered for detecting a diverged log. They are retained
-  // longer than the encoded events.
-  static constexpr std::size_t kMaxPositions = 100'000;
   // Maximum number of superseded snapshots that followers may still be reading.
   static constexpr std::size_t kMaxOldSnapshots = 4;
   // Maximum tolerated clock skew. Each era (generation) of the log is identified by its start time. An era
   // reported by an edge is ignored if its start time is more than this far in the future.
   static constexpr std::int64_t kMaxClockErrorMs = 24 * 60 * 60 * 1000;
-  struct EventPosition {
-    std::uint64_t seq = 0;
-    std::uint64_t chain = 0;
-  };
   struct EncodedEvent {
     std::uint64_t seq = 0;
     std::uint64_t chain = 0;
@@ -115,6 +110,7 @@ class EdgeEventStreams final : private LogObserver {
   void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
                           std::span<const LogEntry> entries) override;
   void on_state_reloaded(const std::shared_ptr<const ClusterState>& state) override;
+  void restart_with_snapshot(const std::shared_ptr<const ClusterState>& state);
   void append_event(const LogEntry& entry);
   void evict_old_events();
   void end_revoked_streams(const ClusterState& state);
@@ -134,7 +130,7 @@ class EdgeEventStreams final : private LogObserver {
   EventLoop& loop_;
   ClusterLog& log_;
   const Limits limits_;
-  std::deque<EventPosition> positions_;
+  LogHistory history_;
   std::deque<EncodedEvent> lines_;
   std::uint64_t first_number_ = 0;  // index of the oldest retained event, counting all events ever added
   std::size_t kept_bytes_ = 0;

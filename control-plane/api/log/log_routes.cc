@@ -145,6 +145,13 @@ void LogRoutes::subscribe_to_event_stream(const ApiRequest& request,
                                         subscribe_to_event_stream(request, from, true);
                                     });
   }
+  const auto mark = recovery::parse_history_mark(
+      parse_query_param(request.query, recovery::kMarkParameter).value.value_or(""));
+  if (from && mark && parts_.streams.history().has_lost_events(*mark, state)) {
+    std::string field;
+    http::append_field(field, recovery::kLostField, "?1");
+    request.call->add_response_headers(field);
+  }
   parts_.streams.add_follower(request.call, from, make_stream_auth_check(request));
 }
 

@@ -105,6 +105,8 @@ std::vector<FleetProblem> ProblemMonitor::detect_problems(std::vector<ReportingE
                                  state.config_history().current_fleet_config().rollout() != nullptr));
   append(region_traffic_.detect(situations_.collect(state, regions, evaluated_ms_), evaluated_ms_));
   add_site_errors(found);
+  if (auto restored = held_ == nullptr ? std::nullopt : held_->detect_problem())
+    found.push_back(*std::move(restored));
   append(clocks_.detect_wrong_clocks(log_.local_node_name(), edges));
   append(merge_reported_problems(edges));
   itemized_.name_servers = name_servers_.evaluate(found, evaluated_ms_);

@@ -9,6 +9,7 @@
 
 #include "control-plane/api/monitoring/region_situations.h"
 #include "control-plane/api/monitoring/site_history.h"
+#include "control-plane/api/recovery/held_states.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/cluster/edge_reports.h"
 #include "control-plane/cluster/gone_edge_detector.h"
@@ -40,6 +41,7 @@ class ProblemMonitor final : private EdgeReportObserver {
   ProblemMonitor(const ProblemMonitor&) = delete;
   ProblemMonitor& operator=(const ProblemMonitor&) = delete;
 
+  void set_held_states(HeldStates& held) { held_ = &held; }
   void set_origins(std::shared_ptr<const OriginsBySite> origins) { origins_ = std::move(origins); }
   void set_probed_fleet(ProbedFleet fleet) { probed_ = std::move(fleet); }
   NameServerRoster& name_servers() { return name_servers_; }
@@ -79,6 +81,7 @@ class ProblemMonitor final : private EdgeReportObserver {
   ProbedFleet probed_;
   std::shared_ptr<const OriginsBySite> origins_ = std::make_shared<const OriginsBySite>();
   ClockSkewTracker clocks_;
+  HeldStates* held_ = nullptr;
   NameServerRoster name_servers_;
   ProblemStartTimes start_times_;
   SymptomFolder folder_;

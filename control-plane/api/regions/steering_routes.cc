@@ -125,7 +125,13 @@ void SteeringRoutes::drain_region(const ApiRequest& request) {
 }
 
 void SteeringRoutes::undrain_region(const ApiRequest& request) {
-  if (const auto refusal = refusal_to_restore(request.id, *log_.state())) return request.respond(*refusal);
+  if (const auto refusal = refusal_to_restore(request.id, *log_.state())) {
+    if (roster_ == nullptr || !roster_->has_local_drain(request.id)) return request.respond(*refusal);
+    // The end of a logged drain also ends the name servers' own, so log that drain first.
+    log_.append(make_log_command_for_caller(request, std::string(wire::kRegionDrainKind),
+                                            serialize(wire::RegionDrain{request.id, true, std::nullopt})),
+                [](const Result<AppendReceipt>&) {});
+  }
   append_drain_entry(request, {request.id, false, std::nullopt});
 }
 

@@ -4,6 +4,7 @@
 #include "control-plane/api/server/work_queue.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/leader/steering_map_controller.h"
+#include "control-plane/problems/name_server_roster.h"
 
 namespace meridian::control {
 
@@ -17,6 +18,7 @@ class SteeringRoutes final : public RouteHandler {
       : log_(log), maps_(maps), thread_(thread) {}
 
   void handle(RouteId route, const ApiRequest& request) override;
+  void set_roster(const NameServerRoster& roster) { roster_ = &roster; }
 
  private:
   static constexpr std::size_t kMaxWaiting = 20;
@@ -29,6 +31,7 @@ class SteeringRoutes final : public RouteHandler {
   ClusterLog& log_;
   const SteeringMapController& maps_;
   BlockingThread* const thread_;
+  const NameServerRoster* roster_ = nullptr;
   WorkQueue checks_{kMaxWaiting};
 };
 

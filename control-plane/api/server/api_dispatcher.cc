@@ -92,21 +92,34 @@ void ApiDispatcher::dispatch_to_handler(const Route& route, const ApiRequest& re
   if (is_revoked)
     return request.respond(
         problem_response(401, "token", "The token or certificate of this request has been revoked."));
+  if (const auto refusal = held_ == nullptr ? std::nullopt : held_->refuse_request(route.id, request))
+    return request.respond(*refusal);
   RouteHandler* const handler = handlers_[static_cast<std::size_t>(route.group)];
   if (handler != nullptr) return handler->handle(route.id, request);
   request.respond(problem_response(404, "no-such-path", "The API has no such path."));
 }
 
 // Authenticates an edge by its TLS client certificate.
-ApiDispatcher::AuthResult ApiDispatcher::authorise_edge_certificate(ApiRequest& request) const {
+ApiDispatcher::AuthResult ApiDispatcher::authorise_edge_certificate(const Route& route,
+                                                                    ApiRequest& request) const {
   const TlsInfo& tls = *request.call->tls_info();
   EdgePrincipal edge{std::string(tls.client_name), std::string(tls.client_serial), tls.client_until_ms};
   const Membership& members = log_.state()->membership();
+  // An edge that has joined or renewed since the backup still needs purges. The stream tells it no more than
+  // the
+  // follower that vouches for it knows. Only a renewed member may report too.
+  const EdgeRecord* const member = members.find_edge(edge.name);
+  const bool is_renewed = member != nullptr && member->has_joined() && edge.until_ms > member->until_ms;
+  if (held_ != nullptr && !is_edge_authorized(edge, members, loop_.wall_ms()) &&
+      (route.id == RouteId::kStream || (route.id == RouteId::kReport && is_renewed)))
+    edge.is_vouched_for = [held = held_, name = edge.name, serial = edge.serial] {
+      return held->vouches_for(name, serial);
+    };
   if (!is_edge_authorized(edge, members, loop_.wall_ms()))
     return {true, problem_response(403, "edge-unknown", edge_rejection_message(edge, members))};
   request.token.id = "edge " + edge.name;
   request.token.name = request.token.id;
-  request.token.role = TokenRole::kPurger;
+  request.token.role = edge.is_vouched_for ? TokenRole::kViewer : TokenRole::kPurger;
   request.edge = std::move(edge);
   return {};
 }
@@ -142,7 +155,7 @@ ApiDispatcher::AuthResult ApiDispatcher::authorise(const Route& route, ApiReques
     return refuse(400, "authorization", "The request has more than one Authorization field.");
   const TlsInfo* const tls = request.call->tls_info();
   const bool is_edge = tls != nullptr && tls->client_verified && !fields.has(http::FieldId::kAuthorization);
-  if (is_edge && access.edges) return authorise_edge_certificate(request);
+  if (is_edge && access.edges) return authorise_edge_certificate(route, request);
   if (is_edge) return refuse(403, "role", "An edge may not use this route.");
   if (!access.role)
     return refuse(401, "certificate", "This route needs the certificate of an edge, on a TLS connection.");

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "control-plane/api/credentials/console_sessions.h"
+#include "control-plane/api/recovery/held_states.h"
 #include "control-plane/api/routes.h"
 #include "control-plane/api/server/api_call.h"
 #include "control-plane/api/server/api_rate_limiter.h"
@@ -26,6 +27,8 @@ class ApiDispatcher {
 
   // Metrics name the sites of all problems. After this call, only viewers of the whole fleet get them.
   void require_token_for_metrics() { metrics_access_.role = TokenRole::kViewer; }
+  // Lets the state that followers hold after a restore admit edges and refuse changes.
+  void set_held_states(HeldStates& held) { held_ = &held; }
   // Handles a call, possibly asynchronously. Reads the body only if the caller is authorized for the route.
   void handle(const std::shared_ptr<ApiCall>& call) { handle(call, false); }
   // Notifies all route handlers that this node is shutting down.
@@ -49,7 +52,7 @@ class ApiDispatcher {
     return route.id == RouteId::kMetrics ? metrics_access_ : route.access;
   }
   AuthResult authorise(const Route& route, ApiRequest& request) const;
-  AuthResult authorise_edge_certificate(ApiRequest& request) const;
+  AuthResult authorise_edge_certificate(const Route& route, ApiRequest& request) const;
   // Authenticates the request by its bearer token or session cookie.
   AuthResult authenticate(ApiRequest& request) const;
   // Returns true if the caller is within the rate limits. Otherwise sends the error response and returns
@@ -62,6 +65,7 @@ class ApiDispatcher {
   ApiRateLimiter& rates_;
   const RouteHandlerTable handlers_;
   const ConsoleSessions* const sessions_;
+  HeldStates* held_ = nullptr;
   RouteAccess metrics_access_;
   std::array<std::uint64_t, 6> response_counts_{};
 };

@@ -7,7 +7,8 @@ namespace meridian::control {
 
 bool is_edge_authorized(const EdgePrincipal& edge, const Membership& members, std::int64_t wall_ms) {
   const EdgeRecord* const known = members.find_edge(edge.name);
-  return known != nullptr && known->has_certificate_serial(edge.serial) && edge.until_ms > wall_ms;
+  const bool is_logged = known != nullptr && known->has_certificate_serial(edge.serial);
+  return edge.until_ms > wall_ms && (is_logged || (edge.is_vouched_for && edge.is_vouched_for()));
 }
 
 std::string edge_rejection_message(const EdgePrincipal& edge, const Membership& members) {

@@ -20,6 +20,8 @@ struct EdgePrincipal {
   std::string name;
   std::string serial;
   std::int64_t until_ms = 0;
+  // If set, a certificate that the log lacks is accepted while this returns true.
+  std::function<bool()> is_vouched_for = nullptr;
 };
 // Returns true if the edge is a cluster member and its certificate is accepted and not expired.
 bool is_edge_authorized(const EdgePrincipal& edge, const Membership& members, std::int64_t wall_ms);

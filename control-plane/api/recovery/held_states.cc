@@ -1,0 +1,138 @@
+#include "control-plane/api/recovery/held_states.h"
+
+#include <algorithm>
+
+namespace meridian::control {
+
+recovery::HistoryMark HeldStates::State::newest_mark() const {
+  recovery::HistoryMark newest;
+  for (const auto& [name, holder] : holders) newest = std::max(newest, holder.mark);
+  return newest;
+}
+
+void HeldStates::drop_silent_and_decided() {
+  for (auto& [digest, state] : states_) {
+    std::erase_if(state.holders, [this, is_of_secrets = state.is_of_secrets()](const auto& each) {
+      const Holder& holder = each.second;
+      return loop_.now_ms() - holder.heard_ms > kSilenceMs ||
+             log_.state()->recovery_decisions().covers({is_of_secrets, holder.mark.era, holder.mark.seq});
+    });
+  }
+  std::erase_if(states_, [](const auto& each) { return each.second.holders.empty(); });
+}
+
+std::vector<StateDifference> HeldStates::differences_of(const State& state) const {
+  return find_state_differences(
+      {*state.records, state.newest_mark(), *log_.state(), cipher_, loop_.wall_ms()});
+}
+
+void HeldStates::compare_with_log(State& state) const {
+  if (state.compared_with != nullptr && loop_.now_ms() - state.compared_ms < kCompareIntervalMs) return;
+  state.compared_with = log_.state();
+  state.compared_ms = loop_.now_ms();
+  state.differing_keys.clear();
+  for (const StateDifference& each : differences_of(state)) state.differing_keys.insert(each.key);
+}
+
+std::optional<recovery::HoldAnswer> HeldStates::record_report(const std::string& holder, bool is_edge,
+                                                              recovery::HoldReport report) {
+  if (!states_.contains(report.digest)) {
+    if (!report.records) return recovery::HoldAnswer{.wants_records = true};
+    drop_silent_and_decided();
+    State added;
+    for (const auto& [key, text] : *report.records) added.bytes += key.size() + text.size();
+    std::size_t bytes = added.bytes;
+    for (const auto& [digest, state] : states_) bytes += state.bytes;
+    const std::size_t divisor = is_edge ? 1 : 2;
+    if (bytes > kMaxBytes / divisor || states_.size() >= kMaxStates / divisor) return std::nullopt;
+    added.digest = report.digest;
+    added.records = std::make_shared<const recovery::Records>(*std::move(report.records));
+    states_.emplace(report.digest, std::move(added));
+  }
+  State& state = states_.at(report.digest);
+  // The answer would tell the caller whether it has guessed the secrets.
+  if (state.is_of_secrets() && !is_edge) return recovery::HoldAnswer{.wants_records = true};
+  for (auto& [digest, other] : states_) {
+    if (other.is_of_secrets() == state.is_of_secrets()) other.holders.erase(holder);
+  }
+  state.holders[holder] = {report.mark, is_edge, loop_.now_ms()};
+
+  compare_with_log(state);
+  const ClusterState& logged = *state.compared_with;
+  const bool is_decided =
+      logged.recovery_decisions().covers({state.is_of_secrets(), report.mark.era, report.mark.seq});
+  recovery::HoldAnswer answer{.era = logged.era(), .seq = logged.last_seq_sent_to_edges()};
+  for (const auto& [key, text] : *state.records) {
+    if (is_decided || !state.differing_keys.contains(key)) answer.released.insert(key);
+  }
+  // A follower that gives up everything sends no further report.
+  if (answer.released.size() == state.records->size()) state.holders.erase(holder);
+  return answer;
+}
+
+std::vector<HeldStates::State> HeldStates::undecided() {
+  drop_silent_and_decided();
+  std::vector<State> found;
+  for (auto& [digest, state] : states_) {
+    compare_with_log(state);
+    if (!state.differing_keys.empty()) found.push_back(state);
+  }
+  std::stable_sort(found.begin(), found.end(),
+                   [](const State& a, const State& b) { return a.newest_mark() > b.newest_mark(); });
+  return found;
+}
+
+std::optional<FleetProblem> HeldStates::detect_problem() {
+  if (undecided().empty()) return std::nullopt;
+  return make_fleet_problem(wire::ProblemKind::kLogRestored, "",
+                            "The log has lost changes that edges or name servers still use.");
+}
+
+std::optional<ApiResponse> HeldStates::refuse_change_of(const std::string& key) {
+  for (const State& state : undecided()) {
+    const bool has_edge = std::any_of(state.holders.begin(), state.holders.end(),
+                                      [](const auto& each) { return each.second.is_edge; });
+    if (has_edge && state.differing_keys.contains(key))
+      return problem_response(409, "log-restored",
+                              "The log was restored, and the edges hold a newer state. Compare them with "
+                              "`meridian recovery`, and decide first.");
+  }
+  return std::nullopt;
+}
+
+std::optional<ApiResponse> HeldStates::refuse_request(RouteId route, const ApiRequest& request) {
+  switch (route) {
+    case RouteId::kRemoveSecret:
+      // The held configuration may use the secret.
+      if (auto refusal = refuse_change_of(recovery::kConfigKey)) return refusal;
+      [[fallthrough]];
+    case RouteId::kSetSecret:
+      return refuse_change_of(recovery::kSecretsKey);
+    case RouteId::kRestoreRegion:
+      if (log_.state()->steering_state().drains().contains(request.id)) return std::nullopt;
+      return refuse_change_of(recovery::kDrainPrefix + request.id);
+    case RouteId::kChangeEdge:
+      return refuse_change_of(recovery::kEdgePrefix + request.id);
+    default:
+      return std::nullopt;
+  }
+}
+
+bool HeldStates::is_held_config(const std::string& digest) {
+  for (const State& state : undecided()) {
+    if (state.differing_keys.contains(recovery::kConfigKey))
+      return base_config_version(held_config(*state.records)).digest == digest;
+  }
+  return false;
+}
+
+bool HeldStates::vouches_for(const std::string& edge, const std::string& serial) const {
+  return std::any_of(states_.begin(), states_.end(), [&](const auto& each) {
+    const auto found = each.second.records->find(recovery::kEdgePrefix + edge);
+    if (found == each.second.records->end()) return false;
+    const Result<EdgeRecord> record = parse_edge_record(recovery::parse_record(found->second));
+    return record && record->has_certificate_serial(serial);
+  });
+}
+
+}  // namespace meridian::control

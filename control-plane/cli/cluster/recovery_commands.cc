@@ -1,0 +1,59 @@
+#include "control-plane/cli/cluster/recovery_commands.h"
+
+#include "control-plane/cli/output/output.h"
+#include "control-plane/cli/output/table.h"
+#include "lib/recovery/messages.h"
+
+namespace meridian::cli {
+namespace {
+
+constexpr const char* kLostTokensNote =
+    "Tokens are not compared. Those revoked since the backup are valid again: check `meridian token list` "
+    "and `meridian join-token list`.\n";
+
+std::string describe_held_state(const wire::Json& state) {
+  constexpr std::size_t kMaxNamed = 10;
+  const std::string id = json_member_text(state, "id");
+  const std::vector<wire::Json>& holders = recovery::member_of(state, "holders").items();
+  std::string title = "State " + id + " is held by ";
+  for (std::size_t i = 0; i < holders.size() && i < kMaxNamed; ++i)
+    title.append(i == 0 ? "" : ", ") += holders[i].text();
+  if (holders.size() > kMaxNamed) title += " and " + std::to_string(holders.size() - kMaxNamed) + " more";
+  std::vector<std::vector<std::string>> rows = {{"DIFFERENCE", "IN THE FLEET", "IN THE LOG"}};
+  for (const wire::Json& each : recovery::member_of(state, "differences").items())
+    rows.push_back(
+        {json_member_text(each, "subject"), json_member_text(each, "fleet"), json_member_text(each, "log")});
+  return replace_control_chars(title, '?') + ".\n\n" + format_table(rows) + "\n" +
+         format_table({{"To write this state to the log:", "meridian recovery keep " + id},
+                       {"To return the fleet to the log:", "meridian recovery discard " + id}}) +
+         "\n";
+}
+
+}  // namespace
+
+Result<void> show_recovery(ApiSession& session, const CliOptions& options) {
+  const auto answer = session.request_json("GET", "/v1/recovery");
+  if (!answer) return Failure(answer.error());
+  const std::vector<wire::Json>& states = recovery::member_of(*answer, "states").items();
+  std::string text = states.size() > 1 ? "The fleet holds several states. The newest comes first.\n\n" : "";
+  for (const wire::Json& state : states) text += describe_held_state(state);
+  text += states.empty() ? "No edge or name server reports a state that the log lacks.\n" : kLostTokensNote;
+  print(options.json ? answer->to_text() + "\n" : text);
+  return {};
+}
+
+Result<void> decide_recovery(ApiSession& session, const CliOptions& options) {
+  const bool keeps = options.command == CliOptions::Command::kRecoveryKeep;
+  std::string body;
+  wire::JsonWriter writer(body);
+  writer.begin_object().key("id").string(options.name).key("decision").string(keeps ? "keep" : "discard");
+  writer.end_object();
+  const auto answer = session.request_json("POST", "/v1/recovery", body);
+  if (!answer) return Failure(answer.error());
+  const std::string text =
+      keeps ? "The log now has the fleet's state.\n" : "The fleet returns to the state of the log.\n";
+  print(options.json ? answer->to_text() + "\n" : text + kLostTokensNote);
+  return {};
+}
+
+}  // namespace meridian::cli

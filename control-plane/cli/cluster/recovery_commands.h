@@ -1,0 +1,12 @@
+#pragma once
+
+#include "control-plane/cli/client/api_session.h"
+#include "control-plane/cli/commands.h"
+
+namespace meridian::cli {
+
+// The commands `meridian recovery`, and its `keep` and `discard`.
+[[nodiscard]] Result<void> show_recovery(ApiSession& session, const CliOptions& options);
+[[nodiscard]] Result<void> decide_recovery(ApiSession& session, const CliOptions& options);
+
+}  // namespace meridian::cli

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <string>
+
+#include "lib/base/result.h"
+
+namespace meridian::name_server {
+
+// `meridian-dns --drain` or `--undrain`.
+struct DrainCommand {
+  std::string region;
+  bool drains = true;
+  // Either one names the name server. If both are empty, it has the default folder of --join.
+  std::string config_file;
+  std::string data_folder;
+};
+
+// Returns a message for the operator.
+[[nodiscard]] Result<std::string> run_drain_command(const DrainCommand& command);
+
+}  // namespace meridian::name_server

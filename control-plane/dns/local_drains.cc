@@ -1,0 +1,86 @@
+#include "control-plane/dns/local_drains.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "lib/base/private_file.h"
+
+namespace meridian::name_server {
+namespace {
+
+std::string local_drain_file(const std::string& folder, const std::string& region) {
+  return folder + "/drain-" + region;
+}
+
+}  // namespace
+
+Result<void> store_local_drain(const std::string& folder, const std::string& region, bool is_drained) {
+  if (folder.empty())
+    return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "a drain needs a data folder: set observe.data");
+  const std::string file = local_drain_file(folder, region);
+  if (is_drained) return write_private_file(file, "");
+  std::error_code error;
+  if (std::filesystem::remove(file, error)) sync_directory(folder);
+  if (error) return fail(ErrorCode::kIo, ErrorSource::kOperator, file + ": " + error.message());
+  return {};
+}
+
+LocalDrains::LocalDrains(Dependencies deps)
+    : deps_(std::move(deps)), timer_(deps_.loop, [this] {
+        if (is_failback_manual_) drain_failed_regions();
+        read_files();
+      }) {}
+
+void LocalDrains::set_fleet_config(const config::FleetConfig& fleet) {
+  regions_.clear();
+  for (const config::FleetRegionConfig& region : fleet.regions) regions_.push_back(region.name);
+  is_failback_manual_ =
+      fleet.health && fleet.steering && fleet.steering->failback == config::FailbackMode::kManual;
+  if (is_failback_manual_ && deps_.folder.empty())
+    deps_.logger.warning("`failback: manual` has no effect without a data folder: set observe.data");
+  read_files();
+}
+
+void LocalDrains::set_drained(const std::string& region, bool is_drained) {
+  if (const Result<void> stored = store_local_drain(deps_.folder, region, is_drained); !stored)
+    deps_.logger.error("cannot change the drain of region " + region + ": " + stored.error().context);
+  drain_at_ms_.erase(region);
+  read_files();
+}
+
+void LocalDrains::read_files() {
+  if (deps_.folder.empty()) return;
+  timer_.arm(kPollMs);
+  std::vector<std::string> drained;
+  std::string names;
+  for (const std::string& region : regions_) {
+    std::error_code error;
+    if (!std::filesystem::exists(local_drain_file(deps_.folder, region), error)) continue;
+    drained.push_back(region);
+    names += " " + region;
+  }
+  if (drained == drained_) return;
+  drained_ = std::move(drained);
+  deps_.logger.info("regions that are drained at this name server:" + (names.empty() ? " none" : names));
+  deps_.changed(drained_);
+}
+
+void LocalDrains::drain_failed_regions() {
+  const std::int64_t now_ms = deps_.loop.now_ms();
+  std::map<std::string, std::int64_t> failed;
+  for (const wire::RegionHealthVerdict& verdict : deps_.leaderless_verdicts()) {
+    if (verdict.state == wire::RegionHealthState::kUp ||
+        std::count(regions_.begin(), regions_.end(), verdict.region) == 0)
+      continue;
+    failed.insert(*drain_at_ms_.try_emplace(verdict.region, now_ms + kMinFailureMs).first);
+  }
+  // If all regions have failed, no client has moved.
+  if (failed.size() == regions_.size()) failed.clear();
+  drain_at_ms_ = failed;
+  for (const auto& [region, due_ms] : failed) {
+    if (due_ms <= now_ms && std::count(drained_.begin(), drained_.end(), region) == 0)
+      set_drained(region, true);
+  }
+}
+
+}  // namespace meridian::name_server

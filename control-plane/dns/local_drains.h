@@ -1,0 +1,55 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "config/schema/fleet_config.h"
+#include "lib/base/logger.h"
+#include "lib/net/loop/event_loop.h"
+#include "lib/wire/verdict.h"
+
+namespace meridian::name_server {
+
+// Begins or ends a drain at the name server with this data folder, which may be running. Each drain is an
+// empty file, so no writer needs a lock.
+[[nodiscard]] Result<void> store_local_drain(const std::string& folder, const std::string& region,
+                                             bool is_drained);
+
+// The drains that a name server has without the control plane: those of `meridian-dns --drain`, and those of
+// manual failback while there is no leader. Runs on the main loop.
+class LocalDrains {
+ public:
+  struct Dependencies {
+    EventLoop& loop;
+    std::string folder;  // empty if the name server has none
+    // Returns the verdicts in force while there is no leader, and otherwise none.
+    std::function<std::vector<wire::RegionHealthVerdict>()> leaderless_verdicts;
+    std::function<void(const std::vector<std::string>&)> changed;
+    Logger logger;
+  };
+
+  explicit LocalDrains(Dependencies deps);
+
+  void set_fleet_config(const config::FleetConfig& fleet);
+  void set_drained(const std::string& region, bool is_drained);
+  const std::vector<std::string>& drained_regions() const { return drained_; }
+
+ private:
+  static constexpr std::int64_t kPollMs = 500;
+  // The first probes after a start may leave a region out for a shorter time than this.
+  static constexpr std::int64_t kMinFailureMs = 3000;
+
+  void read_files();
+  void drain_failed_regions();
+
+  const Dependencies deps_;
+  std::vector<std::string> regions_;
+  std::vector<std::string> drained_;
+  bool is_failback_manual_ = false;
+  std::map<std::string, std::int64_t> drain_at_ms_;  // for each failed region
+  Timer timer_;
+};
+
+}  // namespace meridian::name_server

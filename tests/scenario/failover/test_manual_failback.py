@@ -1,0 +1,44 @@
+"""With `failback: manual`, a region that has recovered gets its clients back only from an operator."""
+
+import pytest
+
+from conftest import until
+from control import control, free_ports  # noqa: F401 - a fixture too
+from edge_fixtures import app, scripted  # noqa: F401 - fixtures
+from edge_link import token_file  # noqa: F401 - a fixture
+from test_dns import Node, texts
+from test_edges import OWN, Cluster
+from test_health import World
+from test_observers import ADDRESSES, STEERING, described, following
+
+
+@pytest.mark.parametrize("has_leader", [True, False])
+def test_recovered_region_waits_for_the_operator(control, start, app, tmp_path, token_file, has_leader):  # noqa: F811
+    port = free_ports(1)[0]
+    at = Cluster(control(config=OWN, port=port), tmp_path)
+    steering = STEERING.replace("ttl: 1s", "ttl: 1s, failback: manual").replace("192.0.2.53", "127.0.0.53")
+    world = World(at, start, app, tmp_path, ["eu", "us", "ap"], region=described, more=steering)
+    node = Node(start, tmp_path, "rate_limit: 0\n", source=following(at, token_file))
+
+    def has_clients():
+        return any(ADDRESSES["eu"] in texts(node.ask("www.cdn.test", source=f"127.1.{number}.9")) for number in range(40))
+
+    until(lambda: node.is_ready() and has_clients())
+    if not has_leader:
+        until(lambda: (tmp_path / "data/reached").exists() and "eu" in (tmp_path / "data/reached").read_text())
+        at.node.process.stop()
+    world.kill("eu")
+    if has_leader:
+        until(lambda: "drain" in world.region("eu"))
+    else:
+        node.process.wait_for_error("drained at this name server: eu")
+    world.begin("eu")
+    if not has_leader:
+        control(config=OWN, port=port).process.wait_for_error("the cluster's authority is")
+    until(lambda: node.metric('meridian_dns_region_dead{region="eu"}') == 0)
+    until(lambda: "region-withheld" in [problem["kind"] for problem in at.ask("GET", "/v1/problems")[1]["problems"]])
+    assert not has_clients()
+    assert at.ask("DELETE", "/v1/regions/eu/drain")[0] == 200
+    until(has_clients)
+    for door in world.doors.values():
+        door.close()
