@@ -112,9 +112,7 @@ Connectivity FaultAttribution::connectivity(const ObserverReport& observer, std:
   // One of the regions that an observer of unknown location reaches may be its own.
   if (reached > (observer.is_located ? 0 : 1)) return Connectivity::kGood;
   // Without other evidence, one fault at the observer is more likely than one in every other region.
-  const bool uses_origins = !family && observer.is_edge && observer.has_external_connectivity == true;
-  return measured == Connectivity::kUnknown && missed > 0 && !uses_origins ? Connectivity::kIsolated
-                                                                           : measured;
+  return measured == Connectivity::kUnknown && missed > 0 ? Connectivity::kIsolated : measured;
 }
 
 // The observers of a region share an uplink, and only its edges have clients.

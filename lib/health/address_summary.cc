@@ -115,14 +115,14 @@ void list_faults(const HostStates& hosts, wire::HealthObservation& to) {
                                  host.worst_port->state() > to.state;
     // An ill region loses its clients gradually, which suits overload. Clients that get no answer cannot
     // wait.
-    const bool loses_probes = to.state == RegionHealthState::kIll && host.worst_port != nullptr &&
-                              host.worst_port->state() != RegionHealthState::kUp &&
-                              host.worst_port->path().state() >= wire::PathState::kLossy &&
+    const bool is_lossy = to.state == RegionHealthState::kIll && host.worst_port != nullptr &&
+                          path_state_of(*host.worst_port) >= wire::PathState::kLossy;
+    const bool loses_probes = is_lossy && host.worst_port->state() != RegionHealthState::kUp &&
                               !host.worst_port->is_consistently_responding() && !has_reference;
     if (loses_probes) {
       to.faults->push_back({address, "", AddressFaultState::kFailing, host.worst_port->failure_reason()});
-    } else if (!host.is_known() || !(has_reference || has_closed_port) ||
-               (*host.state > to.state && host.is_improving)) {
+    } else if (!host.is_known() || (is_lossy && host.worst_port->state() <= to.state) ||
+               !(has_reference || has_closed_port) || (*host.state > to.state && host.is_improving)) {
       to.abstains.push_back(address);
     } else if (*host.state > to.state) {
       const bool is_dead = *host.state == RegionHealthState::kDead;

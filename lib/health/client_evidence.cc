@@ -1,5 +1,6 @@
 #include "lib/health/client_evidence.h"
 
+#include <algorithm>
 #include <bit>
 
 namespace meridian::health {
@@ -28,15 +29,19 @@ void ClientEvidence::record(const ClientTraffic& totals, bool is_incident) {
   if (window_.size() > kClientWindowSeconds + 1) window_.pop_front();
   for (std::size_t i = 0; i < families_.size(); ++i) {
     const std::uint64_t sampled = totals.sampled[i] - window_.front().sampled[i];
-    if (sampled < kMinClientSamples) continue;
-    const auto lossy = static_cast<double>(totals.lossy[i] - window_.front().lossy[i]);
     Family& family = families_[i];
+    if (family.connectivity == wire::Connectivity::kGood) family.connectivity = wire::Connectivity::kUnknown;
+    if (sampled < kMinClientSamples) continue;
+    // Old samples must not vouch for an uplink that has failed since.
+    const ClientTraffic& recent = window_[window_.size() - std::min<std::size_t>(window_.size(), 3)];
+    const bool is_fresh = totals.sampled[i] - recent.sampled[i] > totals.lossy[i] - recent.lossy[i];
+    const auto lossy = static_cast<double>(totals.lossy[i] - window_.front().lossy[i]);
     const double excess = lossy / static_cast<double>(sampled) - family.usual_loss;
     if (!is_incident)
       family.usual_loss += excess / kUsualLossSeconds;
     else if (excess >= kMinLossyExcess)
       family.connectivity = wire::Connectivity::kClientsLosePackets;
-    else if (excess <= kMaxCleanExcess && sampled >= 2 * kMinClientSamples)
+    else if (excess <= kMaxCleanExcess && sampled >= 2 * kMinClientSamples && is_fresh)
       family.connectivity = wire::Connectivity::kGood;
   }
 }

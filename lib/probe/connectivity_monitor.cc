@@ -137,10 +137,13 @@ std::optional<std::string> ConnectivityMonitor::infer_location(const Regions& re
 wire::ByFamily<Connectivity> ConnectivityMonitor::assess_connectivity(const Regions& regions) const {
   // The best origin counts, because any one of them may have failed by itself.
   wire::ByFamily<std::optional<Connectivity>> by_origins;
+  const bool is_any_lost =
+      std::ranges::any_of(origins_.references(), [](const auto* each) { return each->path.losses() >= 2; });
   for (const OriginReachabilityCheck::Origin* origin : origins_.references()) {
     const health::PathHistory& path = origin->path;
-    const bool is_proof =
-        path.losses() == 0 && path.attempts() >= kMinCleanConnects && !is_local_origin(*origin, regions);
+    const bool may_be_local = is_any_lost && path.min_latency_ms() <= kMaxLocalConnectMs;
+    const bool is_proof = !may_be_local && path.losses() == 0 && path.attempts() >= kMinCleanConnects &&
+                          !is_local_origin(*origin, regions);
     const Connectivity found = path.losses() >= 2 ? Connectivity::kIsolated
                                : is_proof         ? Connectivity::kGood
                                                   : Connectivity::kUnknown;
