@@ -22,7 +22,7 @@ struct Answer {
 struct Outcome {
   std::map<std::string, std::string> violations;  // the first of each kind
   std::set<Exemption> exemptions;                 // those without which there would be a violation
-  bool required_failover = false;
+  bool required_failover = false, required_report = false;
 };
 
 // Judges the answers of one name server as its clients would. It uses no code of the product.

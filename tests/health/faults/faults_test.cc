@@ -21,7 +21,7 @@ struct SearchOptions {
 std::uint64_t search(const SearchOptions& options) {
   std::map<std::string, std::vector<std::string>> violations;
   std::map<Exemption, std::uint64_t> exempted;
-  std::uint64_t count = 0, violating = 0, failovers = 0;
+  std::uint64_t count = 0, violating = 0, failovers = 0, reports = 0;
   for (; count < options.schedules && !(options.stops_at_first && violating > 0); ++count) {
     const std::uint64_t seed = options.from + count;
     const Schedule schedule = draw_schedule(seed);
@@ -29,6 +29,7 @@ std::uint64_t search(const SearchOptions& options) {
     const Outcome outcome = simulate(schedule, seed, options.prints_trace);
     violating += outcome.violations.empty() ? 0 : 1;
     failovers += outcome.required_failover ? 1 : 0;
+    reports += outcome.required_report ? 1 : 0;
     for (const Exemption exemption : outcome.exemptions) ++exempted[exemption];
     for (const auto& [kind, text] : outcome.violations)
       violations[kind].push_back("seed " + std::to_string(seed) + ": " + kind + ": " + schedule.describe() +
@@ -42,8 +43,8 @@ std::uint64_t search(const SearchOptions& options) {
     const ExemptionText& text = kExemptions[static_cast<std::size_t>(exemption)];
     std::cout << "exempt as " << text.name << ": " << schedules << " (" << text.reason << ")\n";
   }
-  std::cout << count << " schedules, " << failovers << " required a failover, " << violating
-            << " with a violation\n";
+  std::cout << count << " schedules, " << failovers << " required a failover, " << reports
+            << " the report of a doubt, " << violating << " with a violation\n";
   return violating;
 }
 

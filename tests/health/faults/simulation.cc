@@ -3,6 +3,7 @@
 #include <deque>
 #include <filesystem>
 
+#include "tests/health/faults/expected_doubts.h"
 #include "tests/health/faults/programs/fleet_document.h"
 #include "tests/health/faults/programs/operator_commands.h"
 #include "tests/processes/temporary_folder.h"
@@ -28,6 +29,7 @@ class Simulation {
       trace_log();
       const std::int64_t now_ms = network_.now_ms(), healed_ms = now_ms - schedule_.end_ms;
       const bool are_all_at_home = check_answers();
+      if (!doubts_.empty() && healed_ms <= 0 && healed_ms % 1000 == 0) check_doubts();
       if (now_ms == Schedule::kWarmMs) backup_ = etcd_.back_up();
       if (schedule_.changes_at(now_ms)) apply_faults();
       is_over = healed_ms >= (!schedule_.heals  ? 0
@@ -94,6 +96,18 @@ class Simulation {
     return are_all_at_home;
   }
 
+  void check_doubts() {
+    std::set<std::string> reported;
+    for (const auto& program : programs_) {
+      if (program != nullptr) program->detect_problems(reported);
+    }
+    if (network_.now_ms() != schedule_.end_ms) return;
+    outcome_.required_report = true;
+    for (const auto& [region, symptom] : doubts_) {
+      if (!reported.contains(region)) outcome_.violations["doubt-not-reported"] = region + ": " + symptom;
+    }
+  }
+
   void trace_log() {
     for (; world_.tells() && traced_entries_ < etcd_.all_entries().size(); ++traced_entries_) {
       const control::LogEntry& entry = etcd_.all_entries()[traced_entries_];
@@ -106,6 +120,7 @@ class Simulation {
   const Schedule& schedule_;
   const Topology& fleet_ = schedule_.fleet;
   const std::int64_t ttl_ms_ = fleet_document(schedule_).zone->fleet.steering->ttl_s * std::int64_t{1000};
+  const std::map<std::string, std::string> doubts_ = expected_doubts(schedule_);
   test::TemporaryFolder folder_;
   sim::World world_;
   FaultyNetwork network_{world_, schedule_};

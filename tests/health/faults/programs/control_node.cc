@@ -1,4 +1,6 @@
 #include "control-plane/api/log/log_routes.h"
+#include "control-plane/api/monitoring/region_situations.h"
+#include "control-plane/api/recovery/recovery_routes.h"
 #include "control-plane/api/server/api_dispatcher.h"
 #include "control-plane/api/server/api_server.h"
 #include "control-plane/leader/health_controller.h"
@@ -40,6 +42,18 @@ class ControlNode final : public Program {
 
   void on_faults_changed() override { store_.set_cut_off(!network_.truth().has_quorum(host_)); }
 
+  void detect_problems(std::set<std::string>& regions) override {
+    if (!log_.has_loaded_state() || machine_.is_frozen()) return;
+    const control::ClusterState& state = *log_.state();
+    const std::int64_t now_ms = network_.now_ms();
+    const auto totals = control::edge_totals_by_region(state.membership().edges(), reports_, now_ms);
+    for (const auto& problem : problems_.detect(situations_.collect(state, totals, now_ms), now_ms))
+      regions.insert(problem.regions.begin(), problem.regions.end());
+    for (const auto& [region, record] : state.region_health_verdicts().verdicts_by_region()) {
+      if (!record.verdict.is_healthy() || !record.verdict.faults.empty()) regions.insert(region);
+    }
+  }
+
  private:
   static constexpr std::int64_t kEdgeSilenceMs = control::EdgeReports::Limits().silence_ms;
 
@@ -47,6 +61,7 @@ class ControlNode final : public Program {
     control::RouteHandlerTable table{};
     table[static_cast<std::size_t>(control::RouteGroup::kLog)] = &log_routes_;
     table[static_cast<std::size_t>(control::RouteGroup::kObservers)] = &observers_;
+    table[static_cast<std::size_t>(control::RouteGroup::kRecovery)] = &recovery_;
     return table;
   }
 
@@ -58,9 +73,13 @@ class ControlNode final : public Program {
   control::HealthController health_{*loop_, log_, leadership_, reports_, kEdgeSilenceMs};
   control::ClientLoadAggregator load_{*loop_, log_, leadership_, reports_};
   control::SteeringMapController maps_{*loop_, log_, leadership_, load_, nullptr};
+  control::RegionSituations situations_{health_, maps_};
+  control::RegionTrafficProblems problems_;
   control::NameServerRoster roster_{kEdgeSilenceMs};
   control::ObserverRoutes observers_{*loop_, Aes256Gcm::Key(), false};
   control::LogRoutes log_routes_{{*loop_, store_, log_, streams_, nullptr, logger()}, {}};
+  control::HeldStates held_{*loop_, log_, nullptr};
+  control::RecoveryRoutes recovery_{{log_, held_, nullptr, nullptr}};
   control::ApiRateLimiter rates_{control::ApiRateLimiter::Limits()};
   control::ApiDispatcher api_{*loop_, log_, rates_, route_handlers()};
   control::ApiServer server_{*loop_, api_, {}};

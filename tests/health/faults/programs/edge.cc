@@ -60,6 +60,7 @@ class Edge final : public Program {
     if (request.find(probe::kHealthProbeHost) != std::string_view::npos) {
       const std::string_view target = request.substr(4, request.find(" HTTP/") - 4);
       wire::EdgeHealthHeader condition = condition_;
+      condition.is_isolated = observer_.is_isolated();
       condition.is_detached = std::ranges::none_of(links_, &ControlLink::has_succeeded);
       return response(document_ != nullptr ? "200 OK" : "503 Service Unavailable",
                       "Meridian-Condition: " + serialize(condition) + "\r\n",
@@ -120,6 +121,7 @@ class Edge final : public Program {
     report.edge = machine_.name();
     report.region = machine_.region();
     report.sent_ms = machine_.clock().wall_ms();
+    report.requests = traffic_.requests;
     report.started_ms = started_ms_;
     report.health_view = observer_.health_view();
     if (!report.health_view) return report;

@@ -80,6 +80,8 @@ class NameServer final : public Program {
       monitor_->set_edges(edges);
       CHECK(name_server::save_observed_edges(folder_, edges));
     };
+    callbacks.own_steering = [this](bool is_own) { zones_.set_own_steering(is_own); };
+    callbacks.region_restored = [](const std::string&) {};
     return callbacks;
   }
 

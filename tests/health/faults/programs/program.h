@@ -1,7 +1,9 @@
 #pragma once
 
+#include <array>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -48,6 +50,8 @@ class Program {
 
   // Called after the start, and whenever a fault starts or ends.
   virtual void on_faults_changed() {}
+  // Adds the regions about which `meridian status` shows something here. Call it once a second.
+  virtual void detect_problems(std::set<std::string>& /*regions*/) {}
 
  protected:
   bool is_tracing() const { return network_.world().tells(); }
