@@ -14,7 +14,17 @@ class TargetReachability {
   // Marks the target as reachable. Returns true if it was unreachable before.
   bool set_reachable(std::int64_t now_ms) {
     if (last_response_ms() < now_ms) last_response_ms_.store(now_ms, std::memory_order_relaxed);
-    return is_unreachable() && is_unreachable_.exchange(false, std::memory_order_relaxed);
+    if (!is_unreachable() || !is_unreachable_.exchange(false, std::memory_order_relaxed)) return false;
+    if (now_ms - recovered_ms_.exchange(now_ms, std::memory_order_relaxed) < kFlapMs) {
+      flaps_until_ms_.store(now_ms + kFlapMs, std::memory_order_relaxed);
+      // One more outage soon after the target's return is then enough.
+      recovered_ms_.store(now_ms + kFlapMs, std::memory_order_relaxed);
+    }
+    return true;
+  }
+  // Returns true for a minute after the second outage within a minute.
+  bool is_flapping(std::int64_t now_ms) const {
+    return now_ms < flaps_until_ms_.load(std::memory_order_relaxed);
   }
   // Returns the time at which the target last began a response or answered a probe.
   std::int64_t last_response_ms() const { return last_response_ms_.load(std::memory_order_relaxed); }
@@ -27,6 +37,10 @@ class TargetReachability {
   void release_probe_claim() { is_probed_.store(false, std::memory_order_relaxed); }
 
  private:
+  static constexpr std::int64_t kFlapMs = 60'000;
+
+  std::atomic<std::int64_t> recovered_ms_{INT64_MIN / 2};
+  std::atomic<std::int64_t> flaps_until_ms_{INT64_MIN};
   std::atomic<bool> is_unreachable_{false};
   std::atomic<bool> is_probed_{false};
   std::atomic<std::int64_t> last_response_ms_{INT64_MIN / 2};
