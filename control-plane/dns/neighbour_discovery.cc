@@ -60,7 +60,17 @@ bool NeighbourDiscovery::is_control_plane_reachable() const {
   return answered_ms_ && loop_.clock().mono_ms() - *answered_ms_ < 5 * kRoundMs / 2;
 }
 
+bool NeighbourDiscovery::is_any_control_node_silent() const {
+  return std::ranges::any_of(nodes_, &ControlNode::is_silent);
+}
+
+void NeighbourDiscovery::register_soon() {
+  if (nodes_.size() > 1 && pending_ == 0 && timer_.is_armed())
+    timer_.arm(std::max<std::int64_t>(round_ms_ + kRoundMs / 4 - loop_.now_ms(), 1));
+}
+
 void NeighbourDiscovery::begin_registration_round() {
+  round_ms_ = loop_.now_ms();
   if (pending_ > 0) end_registration_round();
   timer_.arm(kRoundMs);
   // The token file may have changed. While it cannot be read, the last token stays in use.
@@ -81,6 +91,7 @@ void NeighbourDiscovery::begin_registration_round() {
 // node on a private network. Attempts therefore alternate between binding and not binding until one succeeds.
 void NeighbourDiscovery::send_registration(ControlNode& node) {
   node.request.reset();
+  if (std::exchange(node.is_waiting, true)) node.is_silent = true;
   if (node.client != nullptr && (!node.answer || node.answer->secret.empty()))
     node.binds_source = !node.binds_source;
   node.answer.reset();
@@ -101,6 +112,8 @@ void NeighbourDiscovery::send_registration(ControlNode& node) {
 
 void NeighbourDiscovery::on_registration_response(ControlNode& node,
                                                   const Result<http::ClientResponse>& response) {
+  node.is_waiting = false;
+  node.is_silent = !response;
   if (response) answered_ms_ = loop_.clock().mono_ms();
   if (response && response->status == 404) log_no_neighbours("the control plane runs an older release");
   if (response && response->status == 200) {

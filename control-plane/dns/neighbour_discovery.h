@@ -38,12 +38,17 @@ class NeighbourDiscovery {
   // Returns true if a control node answered one of the last few registration requests. This detects a
   // partition from the control plane sooner than the event stream does.
   bool is_control_plane_reachable() const;
+  // Returns true if some control node has not answered its last registration.
+  bool is_any_control_node_silent() const;
+  // Registers early, to learn whether a control node has failed together with a region.
+  void register_soon();
 
  private:
   struct ControlNode {
     http::ServerEndpoint server;
     // Whether requests to this control node bind to `source_`. It is not known in advance which source
     // address works, so this flips after each failed registration; see send_registration().
+    bool is_waiting = false, is_silent = false;
     bool binds_source = true;
     std::unique_ptr<http::HttpClient> client = nullptr;
     std::unique_ptr<AsyncOperation> request = nullptr;
@@ -78,6 +83,7 @@ class NeighbourDiscovery {
   std::optional<std::int64_t> answered_ms_;
   bool has_reported_alone_ = false;
   std::set<std::string> listed_ips_;  // the addresses in `steering.name_servers`
+  std::int64_t round_ms_ = 0;         // start of the last round
   Timer timer_;
 };
 

@@ -62,7 +62,13 @@ Result<std::unique_ptr<RegionHealthMonitor>> RegionHealthMonitor::create(const c
                                                  .on_update = [self] { self->count_health_votes(); },
                                                  .logger = self->deps_.logger,
                                                  .platform = self->deps_.platform,
-                                                 .on_own_view_changed = self->deps_.on_own_view_changed});
+                                                 .on_own_view_changed =
+                                                     [self] {
+                                                       if (self->discovery_ != nullptr)
+                                                         self->discovery_->register_soon();
+                                                       if (self->deps_.on_own_view_changed)
+                                                         self->deps_.on_own_view_changed();
+                                                     }});
   if (!observer) return Failure(observer.error());
   self->observer_ = *std::move(observer);
   for (const config::DnsListenConfig& listen : config.listen)
@@ -126,9 +132,15 @@ void RegionHealthMonitor::set_fleet_config(const config::FleetConfig& fleet) {
 
 std::optional<wire::NameServerHealthReport> RegionHealthMonitor::health_report() {
   if (regions_.empty()) return std::nullopt;
-  wire::NameServerHealthReport report{config::observer_name(config_), config_.region,
-                                      observer_->build_local_health_view()};
-  report.view.next_report_within_ms = ControlHeartbeat::kIntervalMs;
+  constexpr std::size_t kMaxRelayed = 4;
+  std::optional<wire::NameServerHealthReport> report;
+  for (auto& [member, view, age_ms] : observer_->collect_health_reports()) {
+    view.next_report_within_ms = ControlHeartbeat::kIntervalMs;
+    if (!report)
+      report = {member.name, member.region, std::move(view)};
+    else if (age_ms <= ControlHeartbeat::kIntervalMs && report->neighbours.size() < kMaxRelayed)
+      report->neighbours.push_back({member.name, member.region, std::move(view)});
+  }
   return report;
 }
 
@@ -176,7 +188,8 @@ void RegionHealthMonitor::count_health_votes() {
   for (const wire::RegionHealthVerdict& verdict : own_.local_verdicts()) {
     if (verdict.state != wire::RegionHealthState::kDead && verdict.faults.empty())
       decided_.erase(verdict.region);
-    else if (!should_defer_to_leader() || own_.is_corroborated(verdict.region))
+    else if (!should_defer_to_leader() ||
+             (own_.is_corroborated(verdict.region) && discovery_->is_any_control_node_silent()))
       decided_.insert(verdict.region);
   }
   std::vector<wire::HealthObservation> observations;
@@ -201,7 +214,8 @@ void RegionHealthMonitor::persist_ever_reachable_regions() {
 }
 
 // Returns true if the leader's health verdicts, which come from the edges' probes, take precedence over this
-// name server's where no second observer confirms them. Both of these must hold:
+// name server's. The exception is a failure that two observers see while a control node is silent: that may
+// be the leader, whose lease has yet to end. Both of these must hold:
 // - The neighbours are discovered automatically (the default), and the leader is reachable.
 // - At least two regions are alive, because edges probe only other regions.
 bool RegionHealthMonitor::should_defer_to_leader() const {

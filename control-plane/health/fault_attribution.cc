@@ -46,16 +46,27 @@ Blame FaultAttribution::attribute(const ProbeResultWithObserver& failure, Family
   if (own == Connectivity::kClientsLosePackets) return Blame::kObserver;
   // Packet loss looks the same from both ends, so it takes proof of the observer's network.
   const bool is_credible = own >= (path == PathState::kLossy ? Connectivity::kGood : Connectivity::kUnknown);
+  // An observer that reaches nothing, not even the running edges next to it, has a fault of its own.
+  const auto fails = [&](const auto& each) { return path_state(each, family) != PathState::kSteady; };
+  if (failure.is_inside() && observer.observations.size() > 1 &&
+      std::ranges::all_of(observer.observations, fails) &&
+      std::ranges::any_of(observers_in(target), &ObserverReport::is_edge))
+    return Blame::kUnknown;
   const Defence defence = hear_target(failure, family);
   if (defence.confirms || defence.connectivity == Connectivity::kClientsLosePackets) return Blame::kTarget;
   if (!defence.connectivity)
     return is_credible || observer.reaches_control_nodes ? Blame::kTarget : Blame::kUnknown;
   const Connectivity theirs = *defence.connectivity;
   if (own == Connectivity::kIsolated && theirs == Connectivity::kGood) return Blame::kObserver;
-  // If both ends have lost the origins, the origins are down.
-  const bool are_both_isolated =
-      std::max(own, theirs) == Connectivity::kIsolated && path != PathState::kLossy;
-  if (!defence.fails_too) return is_credible || are_both_isolated ? Blame::kTarget : Blame::kUnknown;
+  if (!defence.fails_too) {
+    // An observer whose own fetches fail must not take the clients of a region that fetches and reaches it.
+    if (observer.has_external_connectivity == false && defence.reaches_origin) return Blame::kUnknown;
+    // If both ends have lost the origins while another port answers, the origins are down.
+    const bool are_origins_down = std::max(own, theirs) == Connectivity::kIsolated &&
+                                  path == PathState::kFailing &&
+                                  failure.observation->state == wire::RegionHealthState::kUp;
+    return is_credible || are_origins_down ? Blame::kTarget : Blame::kUnknown;
+  }
   const bool lacks_family = theirs == Connectivity::kUnknown && defence.is_good_in_any_family;
   if (own == Connectivity::kGood && (theirs == Connectivity::kIsolated || lacks_family))
     return Blame::kTarget;
@@ -67,6 +78,9 @@ FaultAttribution::Defence FaultAttribution::hear_target(const ProbeResultWithObs
   const std::string &target = failure.observation->region, &accuser = failure.report->region;
   Defence defence;
   if (target == accuser) return defence;
+  // Where edges report, a name server cannot speak for those that have fallen silent.
+  const bool are_edges_silent = std::ranges::any_of(observers_in(accuser), &ObserverReport::is_edge) &&
+                                std::ranges::none_of(observers_in(target), &ObserverReport::is_edge);
   int failing_lead = 0;
   for (const ObserverReport* const observer : observers_in(target)) {
     const wire::HealthObservation* const inside = find_observation(*observer, target);
@@ -78,6 +92,8 @@ FaultAttribution::Defence FaultAttribution::hear_target(const ProbeResultWithObs
     if (observer->observations.empty()) continue;
     const Connectivity found = connectivity(*observer, accuser, family);
     defence.connectivity = std::max(found, defence.connectivity.value_or(found));
+    defence.reaches_origin =
+        defence.reaches_origin || (observer->is_edge && observer->has_external_connectivity == true);
     defence.is_good_in_any_family =
         defence.is_good_in_any_family || reported_connectivity(*observer, {}) == Connectivity::kGood;
     const wire::HealthObservation* const back = find_observation(*observer, accuser);
@@ -90,6 +106,7 @@ FaultAttribution::Defence FaultAttribution::hear_target(const ProbeResultWithObs
     if (path == PathState::kSteady) --failing_lead;
   }
   defence.fails_too = failing_lead > 0;
+  if (are_edges_silent && defence.fails_too) defence.connectivity.reset();
   return defence;
 }
 
@@ -118,17 +135,26 @@ Connectivity FaultAttribution::connectivity(const ObserverReport& observer, std:
 // The observers of a region share an uplink, and only its edges have clients.
 Connectivity FaultAttribution::measured_connectivity(const ObserverReport& observer, Family family) const {
   const Connectivity own = reported_connectivity(observer, family);
-  int edges = 0, lossy = 0, impaired = 0;
+  if (do_clients_lose_packets(observer.region, family)) return Connectivity::kClientsLosePackets;
+  if (observer.is_edge && observer.has_external_connectivity == true) return own;
+  int edges = 0, impaired = 0;
   for (const ObserverReport* const other : observers_in(observer.region)) {
     if (!other->is_edge || other->observations.empty()) continue;
     const Connectivity found = reported_connectivity(*other, family);
     ++edges;
-    lossy += found == Connectivity::kClientsLosePackets ? 1 : 0;
     impaired += found < Connectivity::kUnknown ? 1 : 0;
   }
-  if (2 * lossy > edges) return Connectivity::kClientsLosePackets;
   return own == Connectivity::kUnknown && impaired > 0 && 2 * impaired >= edges ? Connectivity::kIsolated
                                                                                 : own;
+}
+
+bool FaultAttribution::do_clients_lose_packets(std::string_view region, Family family) const {
+  int lead = 0;
+  for (const ObserverReport* const observer : observers_in(region)) {
+    if (observer->is_edge && observer->connectivity)
+      lead += reported_connectivity(*observer, family) == Connectivity::kClientsLosePackets ? 1 : -1;
+  }
+  return lead > 0;
 }
 
 // Returns true if most probes from outside `region` and `without` reach `region`.

@@ -31,6 +31,8 @@ class FaultAttribution {
   Blame attribute(const ProbeResultWithObserver& failure, Family family) const;
   // Returns true if the region's own observers may yet show that a failure is not its fault.
   bool may_object(std::string_view region) const;
+  // Returns true if the clients of most of the region's edges lose more packets than usual.
+  bool do_clients_lose_packets(std::string_view region, Family family) const;
   const std::vector<ProbeResultWithObserver>& observations_of(std::string_view region) const;
   static wire::PathState path_state(const wire::HealthObservation& seen, Family family);
 
@@ -40,6 +42,7 @@ class FaultAttribution {
     bool confirms = false;                           // the failure also shows from inside the region
     bool fails_too = false;                          // its probes in the opposite direction fail
     bool is_good_in_any_family = false;
+    bool reaches_origin = false;
   };
   Defence hear_target(const ProbeResultWithObserver& failure, Family family) const;
   wire::Connectivity connectivity(const ObserverReport& observer, std::string_view target,

@@ -16,7 +16,8 @@ struct HealthVoteCounter::Ballot {
   int severity = 0;  // 0 if the target works
   std::string_view why = {};
   Blame blame = Blame::kTarget;
-  bool is_weak = false;  // a success that neither refutes a failure nor ends a verdict
+  bool is_weak = false;            // a success that neither refutes a failure nor ends a verdict
+  bool is_beyond_network = false;  // a failure that a blocked port does not explain
 
   std::string evidence() const { return source.report->observer + ": " + std::string(why); }
 };
@@ -39,7 +40,8 @@ constexpr std::size_t kMaxFaultReasonBytes = 200;
 template <class Ballots>
 auto majority_ballot(Ballots ballots) {
   std::ranges::stable_sort(ballots, {}, [](const auto& each) { return each.severity; });
-  return ballots[(ballots.size() - 1) / 2];
+  const int median = ballots[(ballots.size() - 1) / 2].severity;
+  return *std::ranges::find(ballots, median, [](const auto& each) { return each.severity; });
 }
 
 // Keeps only the ballots that `is_preferred` accepts. Returns false, and keeps all, if there is none.
@@ -67,7 +69,9 @@ void HealthVoteCounter::attribute_failures(std::vector<Ballot>& ballots, FaultAt
       continue;
     // The observers of a dead region may have been cut off until now.
     const bool is_outdated = has_live_voter && !ballot.source.is_inside() && dead_.contains(report->region);
-    ballot.blame = is_outdated ? Blame::kObserver : attribution_.attribute(ballot.source, family);
+    ballot.blame = is_outdated                ? Blame::kObserver
+                   : ballot.is_beyond_network ? Blame::kTarget
+                                              : attribution_.attribute(ballot.source, family);
     ballot.is_weak =
         ballot.severity == 0 && (ballot.blame == Blame::kTarget || ballot.blame == Blame::kUnknown);
     if (ballot.severity == 0) ballot.why = "probes are lost";
@@ -100,10 +104,12 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
   if (!is_decidable) return outcome;
   Ballot& decision = outcome.decision.emplace(majority_ballot(outcome.votes));
   // A target that has lost its paths to most locations is at fault, but one path has two ends.
-  if (decision.blame == Blame::kPath && outcome.votes.size() == 1)
-    decision.severity = 0;
-  else if (decision.severity > 0 || !outcome.is_from_inside)
+  if (decision.blame == Blame::kPath && outcome.votes.size() == 1) decision.severity = 0;
+  if (decision.severity > 0) {
     outcome.doubt.clear();
+  } else if (const auto outvoted = std::ranges::find_if(ballots, is_failure); outvoted != ballots.end()) {
+    outcome.doubt = outvoted->evidence();
+  }
   return outcome;
 }
 
@@ -129,6 +135,9 @@ VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) cons
       count.unreachable_from.push_back(voter.region);
   }
   tally_votes_on_addresses(region, count);
+  if (count.doubt.empty() && !count.finds_failure() &&
+      attribution_.do_clients_lose_packets(region, std::nullopt))
+    count.doubt = std::string(region) + ": its own clients lose many more packets than usual";
   return count;
 }
 
@@ -172,6 +181,15 @@ std::vector<HealthVoteCounter::Ballot> HealthVoteCounter::ballots_on_address(
       if (fault.address == address && fault.site == site)
         ballot = {each, 1 + static_cast<int>(fault.state), fault.why};
     }
+    // A region that is up over failing paths answers at some port, where the other defects can be compared.
+    const bool has_blocked_port =
+        seen.paths && seen.state == RegionHealthState::kUp &&
+        FaultAttribution::path_state(seen, std::nullopt) == wire::PathState::kFailing;
+    const bool is_dead = ballot.severity == 1 + static_cast<int>(wire::AddressFaultState::kDead);
+    const bool is_answer = ballot.severity > 0 && !site.empty() && !ballot.why.starts_with("no answer");
+    ballot.is_beyond_network =
+        has_blocked_port &&
+        (is_answer || (is_dead && std::ranges::min(*seen.paths) == wire::PathState::kUnknown));
   }
   // An older release probes less, so its success does not refute the failure that a newer one finds.
   const auto is_current = [](const Ballot& each) { return each.source.observation->paths.has_value(); };

@@ -38,7 +38,7 @@ struct VoteTally {
   // True if no voter is known to be outside the region. A success then proves nothing about its uplink.
   bool is_from_inside = false;
   std::size_t witnesses = 0;  // the number of observers that see the failure, if there is one
-  // A failed probe that cannot be attributed and that no other vote settles; empty if there is none.
+  // Evidence of a failure that is outvoted or cannot be attributed; empty if there is none.
   std::string doubt = {};
 
   bool finds_failure() const {

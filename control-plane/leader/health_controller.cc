@@ -118,10 +118,16 @@ void HealthController::record_name_server_report(wire::NameServerHealthReport re
   constexpr std::size_t kMaxNameServers = 256;
   const std::int64_t now_ms = loop_.clock().mono_ms();
   std::erase_if(name_servers_, [&](const auto& each) { return now_ms - each.second.received_ms > kKeepMs; });
-  if (name_servers_.size() >= kMaxNameServers && !name_servers_.contains(report.observer)) return;
-  NameServerVotes& known = name_servers_[report.observer];
-  if (known.report != report) on_probe_update();
-  known = {std::move(report), now_ms};
+  const auto store = [&](const std::string& key, wire::NameServerHealthReport& votes) {
+    if (name_servers_.size() >= kMaxNameServers && !name_servers_.contains(key)) return;
+    NameServerVotes& known = name_servers_[key];
+    if (known.report != votes) on_probe_update();
+    known = {std::move(votes), now_ms};
+  };
+  // Relayed results sort last, so that they count only without direct ones.
+  for (wire::NameServerHealthReport& each : std::exchange(report.neighbours, {}))
+    store("~" + each.observer, each);
+  store(report.observer, report);
 }
 
 std::vector<std::string> HealthController::regions_without_edges() const {
@@ -137,7 +143,8 @@ std::vector<std::string> HealthController::regions_without_edges() const {
 std::vector<ObserverReport> HealthController::collect_observer_reports() const {
   std::vector<ObserverReport> observer_reports = nodes_ ? nodes_() : std::vector<ObserverReport>();
   const std::int64_t now_ms = loop_.clock().mono_ms();
-  for (const auto& [name, known] : name_servers_) {
+  for (const auto& [key, known] : name_servers_) {
+    const std::string& name = known.report.observer;
     // A name server may also be this node's neighbour.
     if (std::ranges::find(observer_reports, name, &ObserverReport::observer) != observer_reports.end())
       continue;

@@ -34,6 +34,9 @@ void ProbeResponder::respond(http::Exchange& exchange, LoopContext& context, Hea
     hosts_ = filter_of_served_hosts(table->config());
   }
   const std::int64_t now_ms = exchange.loop().now_ms();
+  const http::Field* const agent = exchange.request().fields.find("User-Agent");
+  if (status != nullptr && agent != nullptr && agent->value.starts_with("meridian-edge"))
+    status->record_probe_by_edge(now_ms);
   wire::EdgeHealthHeader condition =
       status != nullptr ? status->current_edge_health(now_ms) : wire::EdgeHealthHeader();
   condition.is_detached = context.control_thread() == nullptr || !context.control_thread()->is_caught_up();

@@ -10,7 +10,7 @@ constexpr std::size_t kClientWindowSeconds = 10;
 constexpr std::uint64_t kMinClientSamples = 4;
 // Bounds of the share of lossy samples, above the usual share.
 constexpr double kMinLossyExcess = 0.3, kMaxCleanExcess = 0.1;
-constexpr double kUsualLossSeconds = 120;
+constexpr int kUsualLossSeconds = 120;
 constexpr int kMinBusySeconds = 6;
 
 }  // namespace
@@ -23,26 +23,29 @@ void ClientEvidence::record(const ClientTraffic& totals, bool is_incident) {
     // The first probe fails a few seconds after the fault.
     was_busy_ = std::popcount(busy_seconds_) >= kMinBusySeconds && (busy_seconds_ & 0x3f) != 0;
     window_.clear();
-    for (Family& family : families_) family.connectivity = wire::Connectivity::kUnknown;
   }
   window_.push_back(totals);
   if (window_.size() > kClientWindowSeconds + 1) window_.pop_front();
   for (std::size_t i = 0; i < families_.size(); ++i) {
     const std::uint64_t sampled = totals.sampled[i] - window_.front().sampled[i];
     Family& family = families_[i];
-    if (family.connectivity == wire::Connectivity::kGood) family.connectivity = wire::Connectivity::kUnknown;
+    if (!is_incident || family.connectivity == wire::Connectivity::kGood)
+      family.connectivity = wire::Connectivity::kUnknown;
     if (sampled < kMinClientSamples) continue;
     // Old samples must not vouch for an uplink that has failed since.
     const ClientTraffic& recent = window_[window_.size() - std::min<std::size_t>(window_.size(), 3)];
     const bool is_fresh = totals.sampled[i] - recent.sampled[i] > totals.lossy[i] - recent.lossy[i];
     const auto lossy = static_cast<double>(totals.lossy[i] - window_.front().lossy[i]);
     const double excess = lossy / static_cast<double>(sampled) - family.usual_loss;
-    if (!is_incident)
-      family.usual_loss += excess / kUsualLossSeconds;
-    else if (excess >= kMinLossyExcess)
-      family.connectivity = wire::Connectivity::kClientsLosePackets;
-    else if (excess <= kMaxCleanExcess && sampled >= 2 * kMinClientSamples && is_fresh)
+    // Without failed probes, it takes more samples to rule out chance.
+    const bool is_lossy = excess >= kMinLossyExcess && (is_incident || sampled >= 5 * kMinClientSamples);
+    if (is_lossy) family.connectivity = wire::Connectivity::kClientsLosePackets;
+    if (!is_incident) {
+      family.averaged_seconds = std::min(family.averaged_seconds + 1, kUsualLossSeconds);
+      family.usual_loss += excess / (family.averaged_seconds * (is_lossy ? 10 : 1));
+    } else if (excess <= kMaxCleanExcess && sampled >= 2 * kMinClientSamples && is_fresh) {
       family.connectivity = wire::Connectivity::kGood;
+    }
   }
 }
 

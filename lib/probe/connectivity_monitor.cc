@@ -114,8 +114,35 @@ void ConnectivityMonitor::update() {
   if (is_full_second && parts_.client_traffic) clients_.record(parts_.client_traffic(), is_incident);
   wire::ObserverNetwork network;
   network.location = is_full_second ? infer_location(regions) : network_.location;
-  if (is_incident) network.connectivity = assess_connectivity(regions);
+  network.connectivity =
+      is_incident ? assess_connectivity(regions)
+                  : wire::ByFamily<Connectivity>{clients_.connectivity(0), clients_.connectivity(1)};
   if (std::exchange(network_, network) != network) parts_.changed();
+}
+
+std::vector<wire::AddressFault> ConnectivityMonitor::find_stranded_edges(
+    const health::RegionProbeResults& region, const Regions& regions) const {
+  std::vector<wire::AddressFault> faults;
+  // The edges must have had time to miss the probes of a region that has died.
+  constexpr std::int64_t kMinLosses = 20;
+  const auto is_recent = [](const auto* each) { return each->path.losses() < kMinLosses; };
+  if (std::ranges::max(network_.connectivity) != Connectivity::kIsolated ||
+      ticks_ - incident_start_tick_ < kMinLosses || std::ranges::any_of(origins_.references(), is_recent))
+    return faults;
+  for (const health::RegionProbeResults& other : regions) {
+    const auto is_up = [](const auto& each) { return each.probes->state() == wire::RegionHealthState::kUp; };
+    if (&other != &region && std::ranges::any_of(other.addresses, is_up)) return faults;
+  }
+  // If another region has the origin, that region may refuse all connections instead.
+  for (const OriginReachabilityCheck::Origin* origin : origins_.references()) {
+    if (regions_in(routed_network_of(origin->address), regions).size() == 1) return faults;
+  }
+  for (const health::AddressProbeResults& address : region.addresses) {
+    if (address.is_isolated && address.is_observed && !address.host.empty())
+      faults.push_back(
+          {address.host, "", wire::AddressFaultState::kFailing, "the edge can open no connections"});
+  }
+  return faults;
 }
 
 std::optional<std::string> ConnectivityMonitor::infer_location(const Regions& regions) const {

@@ -30,9 +30,14 @@ class ConnectivityMonitor {
                  std::vector<SocketAddress> own_addresses, const health::HealthCheckRules& rules);
   const wire::ObserverNetwork& network() const { return network_; }
 
- private:
   using Regions = std::vector<health::RegionProbeResults>;
+  // Returns the edges that have lost their egress together with this observer, which therefore hears no other
+  // witness. They reach no origin and no region, but other regions still probe them, and so are alive.
+  // `region` is an element of `regions`.
+  std::vector<wire::AddressFault> find_stranded_edges(const health::RegionProbeResults& region,
+                                                      const Regions& regions) const;
 
+ private:
   void update();
   std::optional<std::string> infer_location(const Regions& regions) const;
   wire::ByFamily<wire::Connectivity> assess_connectivity(const Regions& regions) const;

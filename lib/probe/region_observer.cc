@@ -176,6 +176,11 @@ std::vector<RegionHealthObserver::RegionStatus> RegionHealthObserver::region_sta
     std::optional<wire::HealthObservation> observation =
         health::summarize_region_probes(readings, unusable, watches.sites->faults());
     if (!observation) continue;
+    if (const auto stranded = connectivity_.find_stranded_edges(readings, regions);
+        is_node_ && observation->faults && !stranded.empty()) {
+      observation->faults->insert(observation->faults->end(), stranded.begin(), stranded.end());
+      sort_and_dedup_faults(*observation->faults);
+    }
     observation->paths = health::summarize_paths(readings, unusable);
     const bool is_in_doubt = health::do_probes_contradict_state(readings, observation->state);
     seen.push_back({*std::move(observation), watches.addresses->probe_counts(), is_in_doubt,

@@ -21,6 +21,7 @@ struct RegionProber::Target {
   bool is_evidence = true;  // false if the last probe says nothing about the edges behind the URL
   bool is_required = false;
   bool is_isolated = false;
+  bool is_observed = false;
   bool accepts_padding = true;
   unsigned small_left = 0;  // small probes before the next large one
   unsigned large_left = 1;  // large probes that must be answered before small ones resume
@@ -131,6 +132,7 @@ void RegionProber::on_response(Target& target, const PeriodicProber::Response& r
   const bool was_in_doubt = target.probes.do_probes_contradict_state();
   target.probes.record_probe(probe);
   has_ever_succeeded_ = has_ever_succeeded_ || target.probes.has_ever_succeeded();
+  target.is_observed = response.condition.is_observed;
   target.is_isolated = response.condition.is_isolated;
   if (probe.status != 0) target.is_draining = response.condition.is_draining;
   // Probe the other addresses early, to see whether the change affects the whole region.
@@ -160,8 +162,8 @@ std::vector<health::AddressProbeResults> RegionProber::address_probe_results() c
   std::vector<health::AddressProbeResults> readings;
   for (const auto& target : targets_) {
     if (target->is_evidence)
-      readings.push_back(
-          {target->host, &target->probes, target->is_draining, target->is_required, target->is_isolated});
+      readings.push_back({target->host, &target->probes, target->is_draining, target->is_required,
+                          target->is_isolated, target->is_observed});
   }
   return readings;
 }

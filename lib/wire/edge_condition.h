@@ -22,6 +22,7 @@ struct EdgeHealthHeader {
   bool is_detached = false;  // true if no control plane keeps the edge's configuration up to date now
   std::uint64_t uncertified_host = 0;  // hash of a host whose client has just got no valid certificate, or 0
   bool is_isolated = false;            // true if the edge finds its own network impaired
+  bool is_observed = false;  // true if the edge is isolated, but edges of other regions still probe it
   bool operator==(const EdgeHealthHeader&) const = default;
 };
 

@@ -8,14 +8,54 @@
 #include "lib/wire/text.h"
 
 namespace meridian::wire {
+namespace {
+
+void write_observer_members(const NameServerHealthReport& report, JsonWriter& to) {
+  to.key("observer").string(report.observer).key("region").string(report.region);
+  write(report.view, to.key("sight"));
+}
+
+NameServerHealthReport read_observer_members(JsonObjectReader& fields) {
+  NameServerHealthReport report{
+      read_edge_or_region_name(fields, "observer"), read_edge_or_region_name(fields, "region"), {}};
+  if (const Json* const sight = fields.read_object("sight")) {
+    Result<ObserverHealthReport> view = parse_health_view(*sight);
+    if (view)
+      report.view = *std::move(view);
+    else
+      fields.report_invalid("sight", view.error().context);
+  }
+  return report;
+}
+
+NameServerHealthReport read_observer_and_neighbours(JsonObjectReader& fields) {
+  NameServerHealthReport report = read_observer_members(fields);
+  const Json* const list =
+      fields.has_member("neighbours") ? fields.read_array("neighbours", kMaxNameServerReportItems) : nullptr;
+  for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
+    JsonObjectReader item(list->items()[i], "neighbours[" + std::to_string(i) + "]");
+    item.allow_unknown();
+    report.neighbours.push_back(read_observer_members(item));
+    if (const auto finished = item.finish_validation(); !finished)
+      fields.report_invalid("neighbours", finished.error().context);
+  }
+  return report;
+}
+
+}  // namespace
 
 std::string serialize(const NameServerReport& report) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object().key("host").string(truncate_utf8(report.host, kMaxProblemNameBytes));
   if (report.health) {
-    writer.key("observer").string(report.health->observer).key("region").string(report.health->region);
-    write(report.health->view, writer.key("sight"));
+    write_observer_members(*report.health, writer);
+    writer.key("neighbours").begin_array();
+    for (std::size_t i = 0; i < std::min(report.health->neighbours.size(), kMaxNameServerReportItems); ++i) {
+      write_observer_members(report.health->neighbours[i], writer.begin_object());
+      writer.end_object();
+    }
+    writer.end_array();
   }
   if (!report.drains.empty()) {
     writer.key("drains").begin_array();
@@ -62,12 +102,7 @@ Result<NameServerReport> parse_name_server_report(std::string_view text) {
       report.listen.push_back(address.text());
     }
   }
-  if (const Json* const sight = fields.has_member("sight") ? fields.read_object("sight") : nullptr) {
-    Result<ObserverHealthReport> view = parse_health_view(*sight);
-    if (!view) return Failure(view.error());
-    report.health = NameServerHealthReport{read_edge_or_region_name(fields, "observer"),
-                                           read_edge_or_region_name(fields, "region"), *std::move(view)};
-  }
+  if (fields.has_member("sight")) report.health = read_observer_and_neighbours(fields);
   const Json* const files = fields.has_member("old_geo_files")
                                 ? fields.read_array("old_geo_files", kMaxNameServerReportItems)
                                 : nullptr;

@@ -16,6 +16,9 @@ struct NameServerHealthReport {
   std::string observer;
   std::string region;  // `observe.region`, or else the observer's name
   ObserverHealthReport view;
+  // The results of its neighbours, which may not reach the control plane. They have no neighbours of their
+  // own.
+  std::vector<NameServerHealthReport> neighbours = {};
   bool operator==(const NameServerHealthReport&) const = default;
 };
 
@@ -31,8 +34,8 @@ struct NameServerReport {
   std::string host;                 // the machine's host name
   std::vector<std::string> listen;  // the IP addresses at which the server answers queries
   std::vector<OldGeoFile> old_geo_files;
-  std::optional<NameServerHealthReport> health = {};  // the members "observer", "region" and "sight"
-  std::vector<std::string> drains = {};  // the regions that are drained at this server only
+  std::optional<NameServerHealthReport> health = {};  // "observer", "region", "sight" and "neighbours"
+  std::vector<std::string> drains = {};               // the regions that are drained at this server only
   bool operator==(const NameServerReport&) const = default;
 };
 

@@ -51,7 +51,7 @@ class Edge final : public Program {
     bool will_succeed = false, has_succeeded = false;
   };
 
-  std::string respond(std::string_view request) const {
+  std::string respond(std::string_view request) {
     const auto response = [](const std::string& status, const std::string& fields,
                              const std::string& body = "") {
       return "HTTP/1.1 " + status + "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n" + fields +
@@ -61,6 +61,9 @@ class Edge final : public Program {
       const std::string_view target = request.substr(4, request.find(" HTTP/") - 4);
       wire::EdgeHealthHeader condition = condition_;
       condition.is_isolated = observer_.is_isolated();
+      if (request.find("meridian-edge") != std::string_view::npos)
+        observed_until_ms_ = network_.now_ms() + 3000;
+      condition.is_observed = condition.is_isolated && network_.now_ms() < observed_until_ms_;
       condition.is_detached = std::ranges::none_of(links_, &ControlLink::has_succeeded);
       return response(document_ != nullptr ? "200 OK" : "503 Service Unavailable",
                       "Meridian-Condition: " + serialize(condition) + "\r\n",
@@ -178,6 +181,7 @@ class Edge final : public Program {
   edge::OriginReachability origins_;
   std::uint64_t origin_answers_ = 0, origin_failures_ = 0;
   health::ClientTraffic traffic_;
+  std::int64_t observed_until_ms_ = 0;
   std::string traced_view_;
   Timer tick_{*loop_, [this] { tick(); }};
   Timer report_soon_{*loop_, [this] { send_reports(); }};
