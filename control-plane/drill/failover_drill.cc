@@ -99,7 +99,7 @@ Result<void> FailoverDrill::start_threads() {
 
 void FailoverDrill::record_sample(const RequestSample& sample) {
   if (sample.is_stalled) {
-    stalled_requests_ += sample.is_copy ? 0 : 1;
+    record_.stalled_samples += sample.ended_us() >= record_.fault_us ? 1 : 0;
   } else {
     (sample.pinned_address > 0 ? record_.pinned_samples : record_.samples).push_back(sample);
   }
@@ -113,9 +113,9 @@ Result<void> FailoverDrill::run() {
   loop_.run();
   traffic_threads_.clear();
   metrics_threads_.clear();
-  if (stalled_requests_ > 0) {
+  if (record_.stalled_samples > 0) {
     notes_.push_back("This machine paused the drill. Left out for that reason: " +
-                     format_count_with_noun(stalled_requests_, "failed request") + ".");
+                     format_count_with_noun(record_.stalled_samples, "failed request") + ".");
   }
   return result_;
 }

@@ -84,7 +84,6 @@ class FailoverDrill {
   bool is_healing_ = false;
   bool was_interrupted_ = false;
   std::size_t running_places_ = 0;
-  std::size_t stalled_requests_ = 0;
   ProgressPrinter progress_;
   Timer fault_timer_, heal_timer_, end_timer_, second_timer_;
   SignalWatch signals_;

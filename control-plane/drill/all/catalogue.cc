@@ -165,10 +165,11 @@ void grade_trial(const LabDeployment& setup, std::string_view report, bool has_b
   }
   trial.grade = trial.reasons.empty() ? TrialGrade::kPassed : TrialGrade::kFailed;
   if (trial.grade == TrialGrade::kFailed) return;
+  if (seen.was_stalled) return mark_inconclusive("this machine paused the drill: lower --jobs");
   if (!seen.has_recovered) return mark_inconclusive("the fault ended before a failover was due: raise --for");
   const LabDeployment::Region* const region = setup.find_region(trial.region);
-  const bool needs_clients = trial.fault && trial.number == 0 && affects_region_edges(*trial.fault) &&
-                             region != nullptr && region->may_serve && region->load > 0;
+  const bool needs_clients = trial.fault && affects_region_edges(*trial.fault) && region != nullptr &&
+                             region->may_serve && region->load > 0;
   if (needs_clients && !seen.had_clients)
     mark_inconclusive("no client of the lab uses " + trial.region +
                       ": add a place near it to the --world file");

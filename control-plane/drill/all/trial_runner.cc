@@ -90,9 +90,10 @@ void TrialRunner::run_worker(bool may_retry, bool is_parallel) {
     if (trial->grade == TrialGrade::kNotRun) return;
     const bool never_injected =
         trial->grade == TrialGrade::kInconclusive && trial->diagnosis.evidence.fault_us == 0;
-    // A search spends its time on new failures, and prints the command that repeats one.
-    const bool was_starved =
-        is_parallel && !plan_.draws_faults && trial->grade != TrialGrade::kPassed && pressure.is_overloaded();
+    // A search does not repeat a finding, because it prints the command that does.
+    const bool is_finding = plan_.draws_faults && trial->grade == TrialGrade::kFailed;
+    const bool was_starved = (is_parallel || plan_.draws_faults) && !is_finding &&
+                             trial->grade != TrialGrade::kPassed && pressure.is_overloaded();
     const MutexLock lock(mutex_);
     if (may_retry && (never_injected || was_starved)) {
       ProgressPrinter().print_message(format_progress_line(*trial) +

@@ -25,7 +25,8 @@ struct FaultEvidence {
 
   // How long clients may see errors before recovery counts as late; see max_failover_time_ms().
   std::int64_t limit_us = 0;
-  bool had_clients = true;  // true if the region served at least one client before the fault
+  bool had_clients = true;   // true if the region served at least one client before the fault
+  bool was_stalled = false;  // true if pauses of the machine may have hidden many failures
 
   double affected_share = 0;         // fraction of the users whose requests failed, from 0 to 1
   std::int64_t last_failure_us = 0;  // time of the last failed request; 0 if none failed

@@ -24,6 +24,7 @@ void write_json(const FailureCause& cause, wire::JsonWriter& to) {
 void write_json(const DrillDiagnosis& diagnosis, wire::JsonWriter& to) {
   const FaultEvidence& evidence = diagnosis.evidence;
   to.begin_object().key("had_clients").boolean(evidence.had_clients);
+  to.key("stalled").boolean(evidence.was_stalled);
   to.key("hurt_share")
       .raw_json(std::to_string(evidence.affected_share))
       .key("hurt_us")
@@ -48,6 +49,7 @@ std::optional<DrillDiagnosis> parse_diagnosis(const wire::Json& json) {
   DrillDiagnosis diagnosis;
   FaultEvidence& evidence = diagnosis.evidence;
   evidence.had_clients = fields.read_bool("had_clients");
+  evidence.was_stalled = fields.read_bool_or("stalled", false);
   evidence.has_recovered = fields.read_bool("recovered");
   evidence.affected_share = std::strtod(json_field_text(&json, "hurt_share").c_str(), nullptr);
   evidence.last_failure_us = time_us("hurt_us");

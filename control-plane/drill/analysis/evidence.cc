@@ -65,6 +65,7 @@ FaultEvidence collect_evidence(const DrillTopology& world, const DrillMeasuremen
     if (phase != DrillPhase::kDuring || sample.succeeded()) continue;
     (follows_dns(record.clients[sample.client], sample) ? failed : stale).push_back(&sample);
   }
+  evidence.was_stalled = 4 * record.stalled_samples > failed.size();
   drop_isolated_failures(failed, record.fault_us);
   drop_isolated_failures(stale, record.fault_us);
   evidence.last_failure_us = std::min(time_to_last_us(failed, record), evidence.fault_us);

@@ -112,6 +112,7 @@ struct DrillMeasurements {
   std::int64_t interval_us = 1;  // time between two requests of one client
   std::size_t region = 0;        // index of the region with the fault
   std::vector<RequestSample> samples;
+  std::size_t stalled_samples = 0;  // failures since the fault that `samples` lacks; see StallDetector
   std::vector<RequestSample> pinned_samples;  // requests that test which edges could serve a failing client
   std::vector<OriginRequestCount> origins;  // request counts of the origins, ordered by time for each origin
 

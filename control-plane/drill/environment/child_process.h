@@ -11,7 +11,8 @@
 namespace meridian::drill {
 
 // Starts a program with these descriptors as its standard streams; -1 inherits the stream. The child gets a
-// process group of its own, so that Ctrl-C reaches only this program.
+// session of its own, so that Ctrl-C reaches only this program, and so that the scheduler gives it the same
+// share as each program of a lab.
 [[nodiscard]] Result<pid_t> spawn_process(std::vector<std::string> command, int input, int output,
                                           int errors);
 

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sched.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -37,6 +38,8 @@ Result<std::unique_ptr<NetnsThread>> NetnsThread::start(const std::string& netwo
                       [&made = *made, network, make = std::move(make), promise] {
                         if (auto entered = enter_network_namespace(network); !entered)
                           return promise->set_value(std::move(entered));
+                        // A lab's clients must keep their schedule on a busy machine.
+                        if (!network.empty()) ::setpriority(PRIO_PROCESS, 0, -10);
                         const std::unique_ptr<HostedObject> hosted = make(*made.loop_);
                         made.hosted_ = hosted.get();
                         promise->set_value({});

@@ -90,6 +90,9 @@ TEST(DrillCatalogue, RunThatProvesNothingDoesNotPass) {
   DrillDiagnosis idle = recovery_after(0);
   idle.evidence.had_clients = false;
   EXPECT_EQ(graded_trial(idle).grade, TrialGrade::kInconclusive);
+  DrillDiagnosis stalled = recovery_after(0);
+  stalled.evidence.was_stalled = true;
+  EXPECT_EQ(graded_trial(stalled).grade, TrialGrade::kInconclusive);
   DrillDiagnosis brief = recovery_after(5);
   brief.evidence.fault_us = 5 * kSecondUs;
   brief.evidence.has_recovered = false;

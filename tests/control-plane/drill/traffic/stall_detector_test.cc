@@ -5,6 +5,16 @@
 namespace meridian::drill {
 namespace {
 
+TEST(DrillStallDetector, TimerThatIsAlwaysALittleLateHidesNoFailure) {
+  StallDetector detector(200'000, 3 * kSecondUs);
+  for (std::int64_t now_us = 0; now_us < 10 * kSecondUs; now_us += 500'000) {
+    RequestSample sample{
+        .latency_us = 3'000'000, .planned_us = now_us - 3'000'000, .outcome = RequestOutcome::kTimedOut};
+    detector.mark_stalled_samples(now_us, {&sample, 1});
+    EXPECT_FALSE(sample.is_stalled);
+  }
+}
+
 TEST(DrillStallDetector, MarksOnlyFailuresThatAPauseExplains) {
   StallDetector detector(kSecondUs, 3 * kSecondUs);
   const auto is_stalled = [&](std::int64_t now_s, std::uint32_t latency_us) {
