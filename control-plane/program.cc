@@ -369,6 +369,8 @@ std::vector<RolloutEdgeStatus> ControlNodeProcess::edge_statuses_for_rollout() c
     edge.name = name;
     edge.region = record.region;
     edge.labels.assign(record.labels.begin(), record.labels.end());
+    edge.is_absent = !record.has_joined() || gone_edges_->has_shut_down(record);
+    edge.is_drained = record.draining || log_->state()->steering_state().drains().contains(record.region);
     if (const EdgeReports::EdgeStatus* const known = reports_->find(name)) {
       edge.report = to_rollout_report(known->report);
       edge.last_report_ms = known->received_ms;

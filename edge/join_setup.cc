@@ -6,12 +6,10 @@
 #include "config/check/check.h"
 #include "config/check/check_parts.h"
 #include "config/fleet/allowed_files.h"
-#include "edge/control/edge_identity.h"
 #include "edge/control/join_files.h"
 #include "lib/base/build_features.h"
 #include "lib/base/private_file.h"
 #include "lib/base/state_folder.h"
-#include "lib/http/endpoints/blocking_post.h"
 #include "lib/net/socket/local_address.h"
 #include "lib/wire/names.h"
 
@@ -211,19 +209,6 @@ Result<void> JoinSetup::write_files() const {
   }
   if (auto written = write_private_file(files.token, token_->text + "\n"); !written) return written;
   return write_private_file(files.declaration, serialize(declaration_) + "\n");
-}
-
-void JoinSetup::report_clean_stop() const {
-  constexpr std::int64_t kNoticeTimeoutMs = 1000;
-  const IdentityPaths paths(link_.data_folder);
-  const auto identity = read_private_file(paths.identity), authority = read_private_file(paths.ca_bundle);
-  if (!token_->edge.empty() || !identity || !*identity || !authority) return;
-  TlsClientOptions tls;
-  tls.ca_file = link_.ca_file;
-  tls.ca_pem = authority->value_or("");
-  tls.certificate_pem = tls.key_pem = identity->value_or("");
-  for (const std::string& url : link_.servers)
-    static_cast<void>(http::post_json_blocking(url, tls, "/v1/edges/self/stopped", "", kNoticeTimeoutMs));
 }
 
 }  // namespace meridian::edge

@@ -22,9 +22,6 @@ class JoinSetup {
   // Writes the token and the declaration to the existing data folder, where the control thread reads them.
   // Call after load().
   [[nodiscard]] Result<void> write_files() const;
-  // Notifies the control nodes that this edge has stopped, so that it can leave the fleet soon. Blocks for at
-  // most a second per node. Without this notice the edge leaves later.
-  void report_clean_stop() const;
 
  private:
   [[nodiscard]] Result<void> complete(config::EdgeConfig& config);

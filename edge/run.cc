@@ -69,8 +69,6 @@ class SignalHandler {
     if (signal == SIGUSR2) return upgrade();
     drain();
   }
-  // Returns true if another process of this edge has taken over.
-  bool has_handed_over() const { return has_handed_over_; }
 
  private:
   void reload() {
@@ -123,7 +121,6 @@ class SignalHandler {
 
   void hand_over() {
     process_logger().info("upgraded: the new process serves, and this one drains");
-    has_handed_over_ = true;
     server_.hand_over_to_successor();
     if (admin_ != nullptr) admin_->hand_over_socket();
     finish();
@@ -148,7 +145,6 @@ class SignalHandler {
   Server& server_;
   AdminApi* admin_;
   BinaryUpgrade& upgrade_;
-  bool has_handed_over_ = false;
 };
 
 void log_machine_warnings(config::EdgeConfig& config) {
@@ -201,7 +197,7 @@ int check(const CommandLineFlags& flags) {
 }
 
 int serve(const CommandLineFlags& flags, JoinSetup& join, const std::string& program,
-          const std::vector<std::string>& arguments, bool& has_handed_over) {
+          const std::vector<std::string>& arguments) {
   SignalWatch::block_signals(kSignals);
   start_process_log_thread();
   const auto give_up = [](const Error& error) {
@@ -252,7 +248,6 @@ int serve(const CommandLineFlags& flags, JoinSetup& join, const std::string& pro
   const SystemdWatchdog heartbeat(**loop, (*server)->workers().loops(), watchdog_interval_ms());
   (*loop)->run();
   admin.reset();
-  has_handed_over = handler.has_handed_over();
   return 0;
 }
 
@@ -271,12 +266,7 @@ int run(int argc, char** argv) {
   std::error_code ignored;
   std::string program = std::filesystem::read_symlink("/proc/self/exe", ignored).string();
   JoinSetup join(*line.config);
-  bool has_handed_over = false;
-  const int status =
-      serve(*line.config, join, program, std::vector<std::string>(argv, argv + argc), has_handed_over);
-  // The server is destroyed by now, so no report follows the notice.
-  if (status == 0 && line.config->joins && !has_handed_over) join.report_clean_stop();
-  return status;
+  return serve(*line.config, join, program, std::vector<std::string>(argv, argv + argc));
 }
 
 }  // namespace meridian::edge

@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "control-plane/cluster/edge_stops.h"
+
 namespace meridian::control {
 namespace {
 
@@ -140,6 +142,8 @@ bool EdgeReports::has_stopped_reporting(std::string_view edge, std::int64_t now_
 EdgeReports::Liveness EdgeReports::edge_liveness(const EdgeRecord& edge, std::int64_t now_ms) const {
   if (!edge.has_joined()) return Liveness::kNotJoined;
   if (has_stopped_reporting(edge.name, now_ms)) return Liveness::kUnreachable;
+  // An edge that has just stopped serves nothing, so it cannot be late.
+  if (is_edge_stopped(edge, *this)) return Liveness::kDraining;
   const EdgeStatus& known = *find(edge.name);
   if (!known.has_applied_entry(expected_applied_seq(now_ms))) return Liveness::kLate;
   return edge.draining || known.report.draining ? Liveness::kDraining : Liveness::kUp;

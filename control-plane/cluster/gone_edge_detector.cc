@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "control-plane/cluster/edge_stops.h"
+
 namespace meridian::control {
 
 GoneEdgeDetector::Presence& GoneEdgeDetector::presence_of(const EdgeRecord& edge, std::int64_t now_ms) {
@@ -17,6 +19,7 @@ std::int64_t GoneEdgeDetector::last_heard_ms(const EdgeRecord& edge, const Prese
 }
 
 bool GoneEdgeDetector::has_stopped(const EdgeRecord& edge, const Presence& presence) const {
+  if (is_edge_stopped(edge, reports_)) return true;
   if (!presence.stopped_ms) return false;
   // The last report of a draining process may arrive after its notice. Any other report is from a new
   // process.
@@ -31,6 +34,7 @@ void GoneEdgeDetector::record_clean_stop(const EdgeRecord& edge, std::int64_t no
 }
 
 bool GoneEdgeDetector::has_shut_down(const EdgeRecord& edge) const {
+  if (is_edge_stopped(edge, reports_)) return true;
   const auto found = presence_.find(edge.name);
   return found != presence_.end() && found->second.key == edge.key && has_stopped(edge, found->second);
 }

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/cluster/gone_edge_detector.h"
@@ -17,6 +18,7 @@ class EdgeDepartureController {
 
  private:
   void remove_gone_edges();
+  void append_edge_entry(std::string payload, std::string log_line);
 
   EventLoop& loop_;
   ClusterLog& log_;

@@ -94,7 +94,7 @@ void detect_edge_problems(const std::string& region, const RegionTotals& sum, co
       problem.severity = wire::ProblemSeverity::kCritical;
     } else if (!troubled.silent.empty() && !troubled.has_lost) {
       problem.severity = wire::ProblemSeverity::kNotice;
-      problem.cause = "These edges have shut down, and will leave the fleet by themselves.";
+      problem.cause = "These edges have shut down. Those of a reusable token leave the fleet by themselves.";
     }
     if (!troubled.silent.empty() && !troubled.has_unheard) problem.began_ms = troubled.silent_since_ms;
     problem.is_start_exact = true;

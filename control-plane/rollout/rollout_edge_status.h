@@ -35,6 +35,8 @@ struct RolloutEdgeStatus {
   // The edge's latest report; nullopt if it has not reported since this node started.
   std::optional<RolloutEdgeReport> report;
   std::int64_t last_report_ms = 0;  // arrival time of the report, by this node's monotonic clock
+  bool is_absent = false;           // the edge has not joined, or has stopped cleanly
+  bool is_drained = false;          // an operator has drained the edge or its region
 };
 
 }  // namespace meridian::control

@@ -42,11 +42,17 @@ StageProgress RolloutEvaluator::current_stage_progress(std::int64_t now_ms, cons
   StageProgress progress;
   ErrorCounts others;
   const std::uint64_t version = rollout.config_version.version;
+  // A drained edge may be under repair, so it decides only in a stage without any edge that has clients.
+  const bool has_serving_edge = std::any_of(edges.begin(), edges.end(), [&](const RolloutEdgeStatus& edge) {
+    return !edge.is_drained && !has_stopped_reporting(now_ms, edge) &&
+           is_edge_in_stage_or_earlier(rollout.plan, rollout.stage, edge);
+  });
   for (const RolloutEdgeStatus& edge : edges) {
     if (!is_edge_in_stage_or_earlier(rollout.plan, rollout.stage, edge)) {
       others += rates_.recent_counts(edge.name);
       continue;
     }
+    if (edge.is_drained && has_serving_edge) continue;
     ++progress.edges;
     const bool has_it = edge.report && edge.report->config_version == version;
     if (has_it) {
@@ -81,14 +87,14 @@ StageProgress RolloutEvaluator::current_stage_progress(std::int64_t now_ms, cons
 // version, so the stage waits for it, unless it was draining.
 bool RolloutEvaluator::must_wait_for_edge(std::int64_t now_ms, const RolloutEdgeStatus& edge,
                                           std::uint64_t version) const {
-  if (!edge.report) return false;
+  if (!edge.report || edge.is_absent) return false;
   if (!has_stopped_reporting(now_ms, edge)) return edge.report->config_version != version;
   return edge.last_report_ms + silent_ms_ >= began_ms_ && !edge.report->draining;
 }
 
 bool RolloutEvaluator::has_finished_startup_wait(std::int64_t now_ms,
                                                  std::span<const RolloutEdgeStatus> edges) const {
-  const auto has_reported = [](const RolloutEdgeStatus& edge) { return edge.report.has_value(); };
+  const auto has_reported = [](const RolloutEdgeStatus& edge) { return edge.report || edge.is_absent; };
   return std::all_of(edges.begin(), edges.end(), has_reported) ||
          now_ms - warmup_start_ms_.value_or(now_ms) >= silent_ms_;
 }
@@ -152,7 +158,11 @@ RolloutDecision RolloutEvaluator::decide_next_step(std::int64_t now_ms,
     if (!why.empty()) return {on_failure, std::move(why), {}};
   }
   if (!has_finished_startup_wait(now_ms, edges)) return {};
-  const bool is_complete = progress.waiting_for.empty() && (progress.edges == 0 || progress.running > 0);
+  // A trial needs a running edge, unless no edge of the fleet runs that the version could harm.
+  const bool is_empty =
+      progress.edges == 0 ||
+      std::all_of(edges.begin(), edges.end(), [](const RolloutEdgeStatus& edge) { return edge.is_absent; });
+  const bool is_complete = progress.waiting_for.empty() && (is_empty || progress.running > 0);
   if (!is_complete) {
     good_since_ms_.reset();
     if (now_ms - began_ms_ < rollout->plan.apply_timeout_ms) return {};
@@ -164,7 +174,6 @@ RolloutDecision RolloutEvaluator::decide_next_step(std::int64_t now_ms,
   // A crash restarts the stage's waiting period.
   if (!good_since_ms_ || progress.crashes != crashes_) good_since_ms_ = now_ms;
   crashes_ = progress.crashes;
-  const bool is_empty = progress.edges == 0;
   if (!is_empty && now_ms - *good_since_ms_ < rollout->plan.stages[rollout->stage].wait_ms) return {};
   return decide_stage_advance(*rollout, edges);
 }

@@ -61,7 +61,7 @@ class RolloutEvaluator {
   // the wait after this node starts, when it needs a first report from each edge to learn which are alive.
   explicit RolloutEvaluator(std::int64_t silent_ms) : silent_ms_(silent_ms) {}
   bool has_stopped_reporting(std::int64_t now_ms, const RolloutEdgeStatus& edge) const {
-    return !edge.report || now_ms - edge.last_report_ms > silent_ms_;
+    return !edge.report || edge.is_absent || now_ms - edge.last_report_ms > silent_ms_;
   }
 
   // Records the edges' latest reports. Call regularly on every node, even when no rollout is active.

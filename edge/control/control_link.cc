@@ -90,7 +90,29 @@ void ControlLink::release_journal_lock() {
   if (forwarder_) forwarder_->fail_all_pending(kTakenOver);
 }
 
+void ControlLink::enable_stop_notices(ssd::Disk& disk) {
+  if (!stream_) return;
+  const auto send = [this](std::size_t node, http::ClientRequest request, http::HttpClient::Done done) {
+    request.fields = servers_->request_headers();
+    return servers_->client_at(node).send(std::move(request), std::move(done));
+  };
+  stop_notifier_ = std::make_unique<StopNotifier>(
+      StopNotifier::Dependencies{deps_.loop, disk, deps_.state, config_.data_folder, servers_->size(), send,
+                                 [this] { return stream_->is_open_and_caught_up(); }, deps_.on_change});
+  if (deps_.state.is_listed_as_stopped())
+    deps_.logger.info(
+        "cached responses are revalidated until the control plane has sent the purges since the stop");
+}
+
+void ControlLink::announce_stop(std::function<void()> done) {
+  if (!stop_notifier_ || !has_credentials_ || !deps_.state.owns_journal()) return done();
+  wire::EdgeStatusReport report;
+  deps_.fill_report(report);
+  stop_notifier_->announce_stop(report.started_ms, std::move(done));
+}
+
 void ControlLink::on_events_applied() {
+  if (stop_notifier_) stop_notifier_->on_events_applied();
   // Publish the link's status first, and only then confirm purges to clients. A confirmed purge is then
   // already visible in this edge's metrics and reports.
   if (deps_.on_change) deps_.on_change();

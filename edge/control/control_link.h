@@ -15,6 +15,7 @@
 #include "edge/control/live_traffic_query_responder.h"
 #include "edge/control/neighbour_event_fetcher.h"
 #include "edge/control/purge_forwarder.h"
+#include "edge/control/stop_notifier.h"
 #include "lib/base/backoff.h"
 #include "lib/base/logger.h"
 #include "lib/net/loop/event_loop.h"
@@ -84,6 +85,10 @@ class ControlLink {
   // Releases the journal to another process. This process still receives and applies the control plane's
   // events, but writes nothing.
   void release_journal_lock();
+  // Makes an edge with a certificate announce its stops and returns. Call before the first request is served.
+  void enable_stop_notices(ssd::Disk& disk);
+  // Announces a clean stop, unless another process of this edge runs. Then calls `done`.
+  void announce_stop(std::function<void()> done);
   // Schedules a report, because its content has changed.
   void schedule_status_report() {
     if (reporter_) reporter_->schedule_report();
@@ -120,6 +125,7 @@ class ControlLink {
   std::unique_ptr<LiveTrafficQueryResponder> live_queries_;  // nullptr if live-request queries are disabled
   std::unique_ptr<EdgeStatusReporter> reporter_;
   std::unique_ptr<PurgeForwarder> forwarder_;
+  std::unique_ptr<StopNotifier> stop_notifier_;  // nullptr without enable_stop_notices()
   std::unique_ptr<NeighbourEventFetcher> neighbour_fetcher_;
   // Sequence number of the last purge that this edge numbered itself, without a control plane.
   std::uint64_t own_seq_ = 0;

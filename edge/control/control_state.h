@@ -128,6 +128,12 @@ class ControlState {
   const std::string& journal_error() const { return journal_error_; }
   // Returns true if every cached object must be revalidated.
   bool must_revalidate_cache() const { return must_revalidate_cache_; }
+  // While the log lists this edge as stopped, purges complete without it, so it trusts no cached object.
+  void set_listed_as_stopped(bool on) {
+    is_listed_as_stopped_ = on;
+    update_revalidation_flag();
+  }
+  bool is_listed_as_stopped() const { return is_listed_as_stopped_; }
   struct Counts {
     std::uint64_t snapshots = 0;
     std::uint64_t other_histories = 0;
@@ -177,6 +183,7 @@ class ControlState {
   std::vector<ControlEventJournal::Record> salvaged_;
   EventLogCursor log_cursor_;
   recovery::RetainedState retained_;
+  bool is_listed_as_stopped_ = false;
   LogPosition durable_;
   // True while the journal may not be on disk, for example only in the page cache; nothing is acknowledged
   // then.

@@ -1,6 +1,7 @@
 #include "edge/control/control_thread.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "edge/control/join_files.h"
@@ -68,6 +69,7 @@ Result<void> ControlThread::load_state_and_create_link() {
                                   config, deps_.edge_name, std::move(tls), *token);
   if (!link) return Failure(link.error());
   link_ = *std::move(link);
+  if (identity_) link_->enable_stop_notices(ssd::system_disk());
   publish_timer_ = std::make_unique<Timer>(*loop_, [this] { publish_status(); });
   publish_status();
   return {};
@@ -158,13 +160,28 @@ void ControlThread::start() {
     // otherwise.
     link_->start(!identity_ || identity_->has_joined() || !deps_.config.token_file.empty());
   });
+  std::future<void> returned;
+  if (state_->is_listed_as_stopped()) returned = return_attempt_.emplace().get_future();
   thread_.start("control-link", *loop_);
+  if (returned.valid()) returned.wait_for(std::chrono::seconds(1));
+}
+
+void ControlThread::announce_stop() {
+  const auto announced = std::make_shared<std::promise<void>>();
+  const std::future<void> done = announced->get_future();
+  loop_->post([this, announced] { link_->announce_stop([announced] { announced->set_value(); }); });
+  done.wait();
 }
 
 void ControlThread::publish_status() {
   publish_timer_->arm(kPublishMs);
-  is_locked_elsewhere_.store(state_->is_journal_locked_elsewhere(), std::memory_order_release);
+  may_lack_completed_purges_.store(state_->is_journal_locked_elsewhere() || state_->is_listed_as_stopped(),
+                                   std::memory_order_release);
   ControlLinkStatus status = link_->status();
+  if (return_attempt_ && !state_->is_listed_as_stopped()) {
+    return_attempt_->set_value();
+    return_attempt_.reset();
+  }
   is_caught_up_.store(status.is_up, std::memory_order_relaxed);
   MutexLock lock(mutex_);
   status_ = std::move(status);
@@ -182,7 +199,7 @@ void ControlThread::release_journal() {
   loop_->post([this] {
     // Set the flag before releasing the lock. The other process may acknowledge purges as soon as it has the
     // lock, so this process must already assume that it lacks some.
-    is_locked_elsewhere_.store(true, std::memory_order_release);
+    may_lack_completed_purges_.store(true, std::memory_order_release);
     link_->release_journal_lock();
   });
 }

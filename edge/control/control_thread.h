@@ -2,7 +2,9 @@
 
 #include <atomic>
 #include <functional>
+#include <future>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -56,7 +58,10 @@ class ControlThread {
   ControlThread(const ControlThread&) = delete;
   ControlThread& operator=(const ControlThread&) = delete;
 
+  // After a clean stop, waits up to a second for the missed purges, so that a ready edge has a usable cache.
   void start();
+  // Blocks until the control nodes know of the clean stop, or have timed out. Stop the workers first.
+  void announce_stop();
   // Releases the journal lock for another process of this edge. This process keeps receiving control plane
   // events, but no longer writes them to disk.
   void release_journal();
@@ -78,9 +83,11 @@ class ControlThread {
   }
   // Returns true if control nodes are configured for this edge.
   bool has_control_nodes() const { return !deps_.config.servers.empty(); }
-  // Returns true if another process of this edge holds the journal lock, as during an upgrade. This process
-  // may then lack purges that the other one has already acknowledged.
-  bool is_journal_locked_elsewhere() const { return is_locked_elsewhere_.load(std::memory_order_acquire); }
+  // Returns true if purges may complete without this process: another process of this edge holds the journal
+  // lock, as during an upgrade, or the log lists the edge as stopped.
+  bool may_lack_completed_purges() const {
+    return may_lack_completed_purges_.load(std::memory_order_acquire);
+  }
   // Returns true if the event stream is open and this edge has caught up with the fleet's state.
   bool is_caught_up() const { return is_caught_up_.load(std::memory_order_relaxed); }
   ControlLinkStatus status() const EXCLUDES(mutex_);
@@ -113,7 +120,8 @@ class ControlThread {
   mutable Mutex mutex_;
   ControlLinkStatus status_ GUARDED_BY(mutex_);
   std::int64_t status_ms_ GUARDED_BY(mutex_) = 0;
-  std::atomic<bool> is_locked_elsewhere_{false};
+  std::atomic<bool> may_lack_completed_purges_{false};
+  std::optional<std::promise<void>> return_attempt_;  // set while start() may be waiting
   std::atomic<bool> is_caught_up_{false};
   LoopThread thread_;
 };

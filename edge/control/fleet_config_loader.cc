@@ -221,7 +221,12 @@ Result<void> FleetConfigLoader::try_activate_version(const std::shared_ptr<const
         !found)
       return found;
   }
-  if (auto written = write_overlay_file(path_, overlay.get()); !written) return written;
+  // A full disk says nothing about the version, and a refusal would roll it back in the whole fleet. After a
+  // restart, the journal or the control plane supplies the version again.
+  const Result<void> saved = write_overlay_file(path_, overlay.get());
+  if (!saved)
+    process_logger().error("cannot save " + name_of_version(*overlay) +
+                           " for the next start: " + saved.error().context);
   const std::shared_ptr<const DesiredFleetConfig> before = std::exchange(current_, overlay);
   auto sites_before = std::exchange(current_sites_, prepared.parsed_sites);
   Result<void> swapped;
@@ -229,6 +234,7 @@ Result<void> FleetConfigLoader::try_activate_version(const std::shared_ptr<const
   if (swapped) return {};
   current_ = before;
   current_sites_ = std::move(sites_before);
+  if (!saved) return swapped;
   // Restore the file, because the new version did not take effect.
   if (auto written = write_overlay_file(path_, before.get()); !written) return written;
   return swapped;

@@ -10,6 +10,7 @@
 #include "edge/health/health_status.h"
 #include "lib/base/hash.h"
 #include "lib/probe/probe_urls.h"
+#include "lib/wire/stopped_edge_label.h"
 
 namespace meridian::edge {
 namespace {
@@ -115,6 +116,8 @@ CheckAssignment assign_outside_checks(const OutsideCheckSetup& setup, const Flee
   for (const wire::EdgeRecordView& edge : fleet.edges) {
     // In a fleet with cluster certificates, an edge without one has not been started yet.
     if (edge.is_draining || (self->has_joined && !edge.has_joined)) continue;
+    const auto is_stop = [](const auto& label) { return label.first == wire::kStoppedEdgeLabel; };
+    if (std::any_of(edge.labels.begin(), edge.labels.end(), is_stop)) continue;
     const auto region = fleet.regions.find(edge.region);
     const bool is_known = region != fleet.regions.end();
     if (!is_known || !region->second.is_drained) by_region[edge.region].push_back(&edge);

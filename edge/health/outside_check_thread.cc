@@ -12,6 +12,10 @@ void OutsideCheckThread::configure(OutsideCheckSetup setup) {
     loop_ = *std::move(loop);
     checker_ = std::make_unique<OutsideChecker>(
         *loop_, sources_, [this](OutsideCheckResults results) { publish(std::move(results)); });
+    // Until the first checks are assigned, reports must not suggest that checks are turned off.
+    OutsideCheckResults first;
+    if (!setup.plan->hosts.empty()) first.totals.emplace().pending = 1;
+    publish(std::move(first));
     thread_.start("outside-checks", *loop_);
   }
   loop_->post([this, setup = std::move(setup)]() mutable { checker_->configure(std::move(setup)); });

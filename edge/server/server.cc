@@ -258,6 +258,7 @@ Server::~Server() {
   if (cache_) cache_->stop_maintenance();
   // 2. Stop the workers, which call the control thread and queue work for the compression threads.
   if (workers_) workers_->stop();
+  if (agent_ && drain_ && is_draining()) agent_->control_thread().announce_stop();
   // 3. Stop the threads that post to the workers' loops or read their counters.
   if (cache_) cache_->stop_compression();
   sites_.stop_origin_probes();

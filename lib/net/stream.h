@@ -88,6 +88,8 @@ class Stream {
   // Writes the buffers. After a short write the stream is full, and the next write must begin with the
   // unaccepted bytes, because TLS may have encrypted them already.
   virtual IoResult write(const iovec* parts, int count) = 0;
+  // Called before bytes are written to fd() directly, which bypasses write().
+  virtual void before_direct_write() {}
   // Returns the minimum size for which write_file() should be used, or SIZE_MAX if it is unsupported.
   virtual std::size_t min_sendfile_bytes() const { return SIZE_MAX; }
   // Writes the buffers in `parts`, then sends `size` bytes of the file at `place` with sendfile(). The kernel

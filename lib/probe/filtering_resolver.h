@@ -18,9 +18,20 @@ class FilteringResolver final : public Resolver {
       : resolver_(resolver), rules_(std::move(rules)) {}
   // Fails with kRefused if none of the resolved addresses is allowed.
   [[nodiscard]] std::unique_ptr<AsyncOperation> resolve(const std::string& host, std::uint16_t port,
-                                                        Done done) override;
+                                                        Done done) override {
+    return resolver_.resolve(host, port, with_filter(host, std::move(done)));
+  }
+  [[nodiscard]] std::unique_ptr<AsyncOperation> resolve_again(const std::string& host, std::uint16_t port,
+                                                              Done done) override {
+    return resolver_.resolve_again(host, port, with_filter(host, std::move(done)));
+  }
+  std::shared_ptr<MovedHostDetector> moved_host_detector() override {
+    return resolver_.moved_host_detector();
+  }
 
  private:
+  Done with_filter(const std::string& host, Done done) const;
+
   Resolver& resolver_;
   const std::shared_ptr<const OutboundAddressRules> rules_;
 };

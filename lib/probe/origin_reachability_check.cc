@@ -66,7 +66,8 @@ void OriginReachabilityCheck::try_connect(const std::string& url) {
   // Attempts pile up only while the resolver does not answer.
   if (attempts_.size() >= kMaxAttempts) return record_result(url, nullptr, 0);
   Attempt& attempt = attempts_.emplace_back(Attempt{resolver_});
-  const auto connect = [this, &attempt, url](Result<std::vector<SocketAddress>> found) {
+  // The name is resolved first, so that the latency excludes the lookup.
+  const auto connect = [this, &attempt, url, server](const Result<std::vector<SocketAddress>>& found) {
     attempt.is_done = !found || found->empty();
     if (attempt.is_done) return record_result(url, nullptr, 0);
     ConnectOptions options;
@@ -76,7 +77,8 @@ void OriginReachabilityCheck::try_connect(const std::string& url) {
       attempt.is_done = true;
       record_result(url, stream ? stream->get() : nullptr, loop_.clock().mono_ms() - began_ms);
     };
-    attempt.connecting = connect_to_any_address(loop_, *std::move(found), options, unanswered_, done);
+    attempt.connecting =
+        connect_to_host(loop_, *attempt.resolver, {server.host, server.port}, options, unanswered_, done);
   };
   attempt.resolving = resolver_->resolve(server.host, server.port, connect);
 }

@@ -19,7 +19,8 @@ class NameServer:
     """`names` maps a name to its addresses, and that of a service to (priority, weight, port, host). Other names do not
     exist."""
 
-    def __init__(self, names):
+    def __init__(self, names, ttl_s=1):
+        self.ttl_s = ttl_s
         self.names, self.by_tcp, self.missing = dict(names), 0, 0
         while True:
             self.listening = socket.create_server(("127.0.0.1", 0))
@@ -72,7 +73,7 @@ class NameServer:
         data = [service_data(*each) for each in services] if kind == SRV else [
             socket.inet_pton(family, ip) for ip in known or []
             if ip not in services and family == (socket.AF_INET6 if ":" in ip else socket.AF_INET)]
-        records = b"".join(struct.pack("!HHHIH", 0xC00C, kind, 1, 1, len(each)) + each for each in data)
+        records = b"".join(struct.pack("!HHHIH", 0xC00C, kind, 1, self.ttl_s, len(each)) + each for each in data)
         self.missing += known is None
         flags = 0x8180 if known is not None else 0x8183
         if HEADER.size + len(question) + len(records) > room:

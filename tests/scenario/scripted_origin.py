@@ -1,7 +1,10 @@
 """An origin that sends exactly the bytes that a test specifies, and records the requests."""
 
 import collections
+import contextlib
+import ctypes
 import socket
+import struct
 import threading
 
 from conftest import PATIENCE_S, in_time
@@ -104,6 +107,20 @@ class ScriptedOrigin:
         with self._lock:
             self._answers[path] = list(answers)
 
+    def shut_down(self):
+        """Refuses new connections, and ends the open ones after their running requests."""
+        self.close()
+        for connection in list(self._open):
+            with contextlib.suppress(OSError):
+                connection.shutdown(socket.SHUT_RD)
+
+    def drop_packets(self):
+        """Makes the origin's sockets ignore further packets, like a machine that has vanished. Running requests are still answered."""
+        attach_filter, accept_nothing = 26, ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))  # SO_ATTACH_FILTER, BPF_RET
+        for each in (self._socket, *list(self._open)):
+            with contextlib.suppress(OSError):
+                each.setsockopt(socket.SOL_SOCKET, attach_filter, struct.pack("HP", 1, ctypes.addressof(accept_nothing)))
+
     def forget(self, path):
         """Deletes the recorded requests for the path."""
         with self._lock:
@@ -122,6 +139,8 @@ class ScriptedOrigin:
         return self.asked_for(path)
 
     def close(self):
+        if self._closing:
+            return
         self._closing = True
         # accept() in the other thread returns only when somebody comes.
         self._socket.shutdown(socket.SHUT_RDWR)

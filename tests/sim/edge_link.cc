@@ -3,21 +3,28 @@
 #include <utility>
 
 #include "lib/http/message.h"
+#include "tests/sim/stop_notices.h"
 
 namespace meridian::sim {
 
 EdgeLink::EdgeLink(EventLoop& loop, ssd::Disk& disk, edge::PurgeIndex& index,
-                   const std::vector<Machine*>& nodes, Machine& machine)
+                   const std::vector<ControlNode*>& nodes, Machine& machine)
     : machine_(machine),
       sink_(index),
       state_(disk, {.folder = "/state", .journal_bytes = 4096, .has_persistent_tiers = true}, sink_),
       soon_(loop, [this] { take_lines(); }),
       retry_(loop, [this] { connect(); }) {
-  for (Machine* const node : nodes) {
+  for (ControlNode* const node : nodes) {
     clients_.push_back(std::make_unique<http::HttpClient>(
-        loop, resolver_, http::ServerEndpoint{node->ip().ip(), kApiPort, nullptr}));
+        loop, resolver_, http::ServerEndpoint{node->machine().ip().ip(), kApiPort, nullptr}));
   }
   state_.load_stored_state();
+  const auto send = [&loop, &machine, nodes](std::size_t node, const http::ClientRequest& request,
+                                             http::HttpClient::Done done) {
+    return send_stop_notice(loop, machine, *nodes[node], request, std::move(done));
+  };
+  stops_ = std::make_unique<edge::StopNotifier>(edge::StopNotifier::Dependencies{
+      loop, disk, state_, "/state", nodes.size(), send, [this] { return !is_first_; }, [] {}});
 }
 
 void EdgeLink::start() { connect(); }
@@ -83,6 +90,7 @@ void EdgeLink::take_lines() {
   if (events.empty() && !is_broken) return;
   const edge::ControlState::ApplyResult taken = state_.apply_events(events, is_first_ && says_where_);
   is_first_ = false;
+  stops_->on_events_applied();
   if (machine_.world().tells()) {
     machine_.world().tell(machine_.name() + " takes " + std::to_string(events.size()) +
                           " events: " + std::string(edge::name_of(taken.last_relation)) + ", is at " +

@@ -5,8 +5,10 @@
 #include <vector>
 
 #include "edge/control/control_state.h"
+#include "edge/control/stop_notifier.h"
 #include "edge/purge/purge_index.h"
 #include "lib/http/endpoints/client.h"
+#include "tests/sim/control_node.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/purger.h"
 
@@ -20,9 +22,13 @@ class EdgeLink {
   // So many of a thousand events.
   void mangle_permille(std::uint64_t permille) { mangle_permille_ = permille; }
 
-  EdgeLink(EventLoop& loop, ssd::Disk& disk, edge::PurgeIndex& index, const std::vector<Machine*>& nodes,
+  EdgeLink(EventLoop& loop, ssd::Disk& disk, edge::PurgeIndex& index, const std::vector<ControlNode*>& nodes,
            Machine& machine);
   void start();
+  void announce_stop() {
+    stops_->announce_stop(machine_.world().now_us(), [] {});
+  }
+  bool is_listed_as_stopped() const { return state_.is_listed_as_stopped(); }
   const std::string& trouble() const { return state_.journal_error(); }
   edge::LogPosition durable() const { return state_.durable_position(); }
   // How often this process has taken a node's history for another one.
@@ -38,6 +44,7 @@ class EdgeLink {
   Machine& machine_;
   edge::PurgeIndexSink sink_;
   edge::ControlState state_;
+  std::unique_ptr<edge::StopNotifier> stops_;
   Literals resolver_;
   std::vector<std::unique_ptr<http::HttpClient>> clients_;
   std::unique_ptr<AsyncOperation> stream_;

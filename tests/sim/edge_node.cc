@@ -150,6 +150,15 @@ void EdgeNode::crash(bool power) {
   if (power) disk_.crash();
 }
 
+void EdgeNode::stop() {
+  if (!running_) return;
+  machine_.world().tell(machine_.name() + " announces its stop");
+  running_->link.announce_stop();
+  crash(true);
+}
+
+bool EdgeNode::is_listed_as_stopped() const { return running_->link.is_listed_as_stopped(); }
+
 edge::LogPosition EdgeNode::acknowledged() const { return running_->link.durable(); }
 
 std::uint64_t EdgeNode::other_histories() const {

@@ -15,6 +15,8 @@
 
 namespace meridian::sim {
 
+class ControlNode;
+
 // A meridian-edge without its kernel: a real worker with all that a request meets, the real index of purges,
 // and the real follower with its journal, on a simulated network and disk. Of the cold tiers there is what
 // they mean to purges: objects that outlive the process, and copies that turn up long after they were made.
@@ -31,7 +33,7 @@ class EdgeNode {
     stats::MetricsRegistry& registry;
     stats::ThreadCounters& sheet;
     edge::AccessLog& log;
-    std::vector<Machine*> control;
+    std::vector<ControlNode*> control;
     const std::vector<Place>& places;  // of all edges
     std::string shield;
     SocketAddress origin;
@@ -44,6 +46,9 @@ class EdgeNode {
   void start();
   // The process is killed; with the power gone too, the disk forgets what it was not made to keep.
   void crash(bool power);
+  // The process announces a clean stop and exits. Then the machine loses its power.
+  void stop();
+  bool is_listed_as_stopped() const;
   bool is_running() const { return running_ != nullptr; }
   Machine& machine() { return machine_; }
   SimDisk& disk() { return disk_; }

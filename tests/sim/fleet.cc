@@ -1,5 +1,7 @@
 #include "tests/sim/fleet.h"
 
+#include "tests/sim/stop_notices.h"
+
 namespace meridian::sim {
 namespace {
 
@@ -50,7 +52,7 @@ Fleet::Fleet(const Options& options, Grounds& grounds)
   internet_.add(outside_);
   internet_.add(origin_machine_);
   origin_ = std::make_unique<Origin>(internet_, origin_machine_);
-  etcd_.append({}, {first_entry()});
+  etcd_.append({}, first_entries(2 * kRegions));
   make_nodes();
   make_edges();
   world_.set_watch([this] { watch_edges(); });
@@ -91,8 +93,8 @@ void Fleet::make_edges() {
                          *SocketAddress::from_ip(ip, 80)});
     }
   }
-  std::vector<Machine*> control;
-  for (const auto& node : nodes_) control.push_back(&node->machine());
+  std::vector<ControlNode*> control;
+  for (const auto& node : nodes_) control.push_back(node.get());
   std::vector<Machine*> machines;
   for (const EdgeNode::Place& place : places_) {
     machines_.push_back(std::make_unique<Machine>(world_, place.name, place.region, place.address.ip()));
@@ -259,7 +261,7 @@ void Fleet::strike_edges() {
   Machine& machine = node.machine();
   Machine& control = nodes_[dice_.below(nodes_.size())]->machine();
   const std::int64_t long_us = dice_.between(20'000, 2 * kSecondUs);
-  switch (dice_.below(10)) {
+  switch (dice_.below(12)) {
     case 0:
     case 1:
       node.crash(dice_.one_in(2));
@@ -269,6 +271,12 @@ void Fleet::strike_edges() {
       world_.tell(machine.name() + " stands still");
       machine.freeze_until(world_.now_us() + long_us);
       break;
+    case 10:
+    case 11:
+      node.stop();
+      world_.after(long_us / 2, [&node] { node.start(); });
+      if (dice_.one_in(2)) break;
+      [[fallthrough]];
     case 3:
       world_.tell(machine.name() + " is cut off from the control plane");
       for (const auto& each : nodes_) internet_.block(machine, each->machine());
@@ -384,6 +392,8 @@ void Fleet::check_end() {
   for (const auto& edge : edges_) {
     if (edge->other_histories() != 0 && !was_restored_)
       findings_.add("there is one history", edge->machine().name() + " has taken it for another one");
+    if (edge->is_listed_as_stopped())
+      findings_.add("it recovers", edge->machine().name() + " still distrusts its cache");
     if (edge->acknowledged().seq != last)
       findings_.add("it recovers", edge->machine().name() + " is at " +
                                        std::to_string(edge->acknowledged().seq) + " of " +

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "control-plane/cluster/edge_stops.h"
+
 namespace meridian::sim {
 namespace {
 
@@ -35,6 +37,7 @@ void PurgeChecker::read_log() {
       awaits_era_ = false;
       if (state_.era() > latest_era_) least_ = entry.seq;
     }
+    if (!was_put_back_) excuse_stopped_edges(entry.seq);
     if (entry.kind != "purge") continue;
     const auto purge = wire::parse_purge(entry.payload);
     Purged purged{entry.seq, etcd_.committed_us(entry.seq), wire::PurgeMode::kHard, ~std::uint64_t{0}};
@@ -49,6 +52,14 @@ void PurgeChecker::read_log() {
   }
 }
 
+void PurgeChecker::excuse_stopped_edges(std::uint64_t seq) {
+  for (std::size_t i = 0; i < edges_.size(); ++i) {
+    const control::EdgeRecord* const edge = state_.membership().find_edge("edge-" + std::to_string(i + 1));
+    if (edge != nullptr && edge->labels.contains(control::kStoppedEdgeLabel))
+      edges_[i].excused.push_back({seq, etcd_.committed_us(seq)});
+  }
+}
+
 void PurgeChecker::on_put_back(std::uint64_t seq) {
   read_log();
   for (Edge& edge : edges_) {
@@ -58,6 +69,7 @@ void PurgeChecker::on_put_back(std::uint64_t seq) {
       if (purge.seq > seq && since != edge.acknowledged.end()) edge.owed.push_back({purge, since->at_us});
     }
     for (Acknowledged& one : edge.acknowledged) one.seq = std::min(one.seq, seq);
+    std::erase_if(edge.excused, [&](const Acknowledged& one) { return one.seq > seq; });
     edge.now = 0;
   }
   std::erase_if(purges_, [&](const Purged& purge) { return purge.seq > seq; });
@@ -101,8 +113,7 @@ void PurgeChecker::look_at(std::size_t edge, const std::string& name, const edge
   ++counts_.acknowledged;
 }
 
-std::uint64_t PurgeChecker::acknowledged_before(std::size_t edge, std::int64_t at_us) const {
-  const auto& all = edges_[edge].acknowledged;
+std::uint64_t PurgeChecker::last_seq_before(const std::vector<Acknowledged>& all, std::int64_t at_us) {
   const auto after = std::lower_bound(
       all.begin(), all.end(), at_us, [](const Acknowledged& one, std::int64_t at) { return one.at_us < at; });
   return after == all.begin() ? 0 : (after - 1)->seq;
@@ -130,7 +141,10 @@ void PurgeChecker::on_served(const Served& served) {
 
 void PurgeChecker::check_purges(const Served& served, const Origin::Answer& answer) {
   read_log();
-  const std::uint64_t acknowledged = acknowledged_before(served.edge, served.asked_us);
+  const std::uint64_t applied = last_seq_before(edges_[served.edge].acknowledged, served.asked_us);
+  const std::uint64_t acknowledged =
+      std::max(applied, last_seq_before(edges_[served.edge].excused, served.asked_us));
+  if (acknowledged > applied) ++counts_.after_stop;
   bool was_purged = false;
   const auto holds = [&](const Purged& purge) {
     const bool matches = (purge.resources >> served.resource & 1U) != 0;

@@ -21,7 +21,8 @@ namespace meridian::sim {
 // answers, and what was served to whom.
 //
 // An answer that the origin was asked for before a purge was in the log was begun before that purge, whatever
-// the edges make of it. Who asks an edge after its acknowledgement must not get it.
+// the edges make of it. Who asks an edge after its acknowledgement must not get it. The same
+// holds from the moment at which the log has both the purge and the clean stop of the edge.
 class PurgeChecker {
  public:
   struct Counts {
@@ -29,6 +30,7 @@ class PurgeChecker {
     std::uint64_t hits = 0;          // that no origin was asked for
     std::uint64_t after_purge = 0;   // of resources that a purge had matched by then
     std::uint64_t acknowledged = 0;  // purges, by edges
+    std::uint64_t after_stop = 0;    // responses of an edge that lacked entries from the time of its stop
   };
   PurgeChecker(World& world, const Etcd& etcd, const Origin& origin, Findings& findings, std::size_t edges)
       : world_(world), etcd_(etcd), origin_(origin), findings_(findings), edges_(edges) {}
@@ -64,14 +66,15 @@ class PurgeChecker {
     std::vector<Acknowledged> acknowledged;  // by seq and time
     std::uint64_t now = 0;                   // what it says now, which may be less
     std::vector<Owed> owed;
+    std::vector<Acknowledged> excused;  // the entries whose receipts do not wait for this edge
   };
   void read_log();
+  void excuse_stopped_edges(std::uint64_t seq);
   void check_purges(const Served& served, const Origin::Answer& answer);
   // False: it was served and is not to be.
   bool check_purge(const Served& served, const Origin::Answer& answer, const Purged& purge);
   bool is_of_the_log(const edge::LogPosition& position) const;
-  // What the edge had acknowledged before then.
-  std::uint64_t acknowledged_before(std::size_t edge, std::int64_t at_us) const;
+  static std::uint64_t last_seq_before(const std::vector<Acknowledged>& all, std::int64_t at_us);
 
   World& world_;
   const Etcd& etcd_;

@@ -102,6 +102,7 @@ TEST(Simulation, SchedulesDoWhatTheyAreFor) {
     fleet.run();
     const PurgeChecker::Counts& counts = fleet.counts();
     all.served += counts.served;
+    all.after_stop += counts.after_stop;
     all.hits += counts.hits;
     all.after_purge += counts.after_purge;
     all.acknowledged += counts.acknowledged;
@@ -112,6 +113,7 @@ TEST(Simulation, SchedulesDoWhatTheyAreFor) {
   EXPECT_LT(all.hits, all.served);
   EXPECT_GT(all.after_purge, all.served / 4);
   EXPECT_GT(all.acknowledged, 20 * 5U);
+  EXPECT_GT(all.after_stop, 20U);
   EXPECT_GT(entries, 20 * 10U);
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "control-plane/api/credentials/name_server_access.h"
+#include "control-plane/cluster/edge_stops.h"
 #include "lib/base/digest.h"
 #include "lib/wire/join.h"
 #include "lib/wire/names.h"
@@ -73,6 +74,16 @@ ApiTokenWithSecret derive_name_server_token(const Aes256Gcm::Key& master, const 
   return made;
 }
 
+ApiResponse log_position_response(const ClusterState& state) {
+  return join_json_response(
+      200, R"({"position":)" + std::to_string(state.era() + state.last_seq_sent_to_edges()) + "}");
+}
+
+ApiResponse changed_record_response() {
+  return problem_response(409, "conflict",
+                          "The edge's record has changed, or has no room for another label.");
+}
+
 }  // namespace
 
 NewJoinToken make_reusable_join_token(JoinTokenRecord record, const Membership& members,
@@ -96,6 +107,7 @@ void JoinRoutes::handle(RouteId route, const ApiRequest& request) {
   if (route == RouteId::kJoinTokens) return list_tokens(request);
   if (route == RouteId::kRevokeJoinToken) return revoke_token(request);
   if (route == RouteId::kEdgeStopped) return record_stop(request);
+  if (route == RouteId::kEdgeReturned) return record_return(request);
   if (route == RouteId::kDeclareAddresses) return declare_addresses(request);
   if (const auto why = check_ca()) return request.respond(*why);
   if (route == RouteId::kMakeJoinToken) return make_token(request);
@@ -331,11 +343,42 @@ void JoinRoutes::declare_addresses(const ApiRequest& request) {
 }
 
 void JoinRoutes::record_stop(const ApiRequest& request) {
+  const NumericQueryParam after = parse_numeric_query_param(request.query, "after");
+  const NumericQueryParam started = parse_numeric_query_param(request.query, "started_ms");
+  if (after.is_malformed || started.is_malformed || after.value.has_value() != started.value.has_value())
+    return request.respond(
+        problem_response(400, "query", "The query has both after=N and started_ms=N, or neither."));
   if (const EdgeRecord* const edge = deps_.log.state()->membership().find_edge(request.edge->name))
     deps_.detector.record_clean_stop(*edge, deps_.loop.now_ms());
-  ApiResponse response;
-  response.status = 204;
-  request.respond(response);
+  // Without a position, the edge does not promise to revalidate its cache, so purges still wait for it.
+  if (!after.value) {
+    ApiResponse response;
+    response.status = 204;
+    return request.respond(response);
+  }
+  run_steps(request, [name = request.edge->name, after, started](const ClusterState& state) -> Step {
+    const EdgeRecord* const edge = state.membership().find_edge(name);
+    const auto payload =
+        edge == nullptr ? std::nullopt : plan_edge_stop(state, *edge, *after.value, *started.value);
+    if (!payload) return {changed_record_response()};
+    return {join_json_response(200, "{}"), payload->empty() ? "" : "edge", *payload};
+  });
+}
+
+void JoinRoutes::record_return(const ApiRequest& request) {
+  const NumericQueryParam after = parse_numeric_query_param(request.query, "after");
+  if (!after.value) return request.respond(problem_response(400, "query", "The query must have after=N."));
+  const EdgeRecord* const edge = deps_.log.state()->membership().find_edge(request.edge->name);
+  if (edge == nullptr) return request.respond(changed_record_response());
+  std::string payload = plan_edge_return(*deps_.log.state(), *edge, *after.value);
+  if (payload.empty()) return request.respond(log_position_response(*deps_.log.state()));
+  deps_.log.append(make_log_command_for_caller(request, "edge", std::move(payload)),
+                   [this, request](const Result<AppendReceipt>& receipt) {
+                     if (receipt) return request.respond(log_position_response(*deps_.log.state()));
+                     request.respond(receipt.error().code == ErrorCode::kInvalid
+                                         ? changed_record_response()
+                                         : response_for_error(receipt.error()));
+                   });
 }
 
 }  // namespace meridian::control

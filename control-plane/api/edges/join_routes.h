@@ -74,6 +74,7 @@ class JoinRoutes final : public RouteHandler {
   void admit_name_server(const ApiRequest& request);
   void declare_addresses(const ApiRequest& request);
   void record_stop(const ApiRequest& request);
+  void record_return(const ApiRequest& request);
 
   std::optional<JoinTokenRecord> find_token(const std::string& secret, wire::JoinRole role) const;
   EdgeAdmissionPolicy admission_policy(const ClusterState& state) const;

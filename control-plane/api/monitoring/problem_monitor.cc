@@ -66,8 +66,9 @@ void ProblemMonitor::evaluate() {
   std::size_t joined = 0;
   for (const auto& [name, edge] : state.membership().edges()) {
     if (!edge.has_joined()) continue;
-    ++joined;
-    if (reports_.has_stopped_reporting(name, evaluated_ms_)) continue;
+    const bool is_silent = reports_.has_stopped_reporting(name, evaluated_ms_);
+    if (!is_silent || !gone_edges_.has_shut_down(edge)) ++joined;
+    if (is_silent) continue;
     const EdgeReports::EdgeStatus& known = *reports_.find(name);
     edges.push_back({name, edge.region, &known.report, known.received_wall_ms});
   }

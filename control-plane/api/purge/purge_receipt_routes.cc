@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <utility>
+#include <vector>
 
 #include "control-plane/api/routes.h"
 #include "control-plane/api/server/tenant_share.h"
+#include "control-plane/cluster/edge_stops.h"
 #include "lib/wire/parameters.h"
 
 namespace meridian::control {
@@ -79,6 +81,10 @@ PurgeReceiptRoutes::EdgeProgress PurgeReceiptRoutes::edge_purge_progress(const E
   return line;
 }
 
+bool PurgeReceiptRoutes::has_stopped_before(const EdgeRecord& edge, std::uint64_t seq) const {
+  return is_edge_stopped(edge, reports_) && edge_purge_progress(edge, seq).stage != Stage::kApplied;
+}
+
 void PurgeReceiptRoutes::write_edge_progress_json(const EdgeRecord& edge, std::uint64_t seq,
                                                   const EdgeProgress& line, wire::JsonWriter& to) const {
   to.begin_object().key("edge").string(edge.name).key("region").string(edge.region);
@@ -117,14 +123,24 @@ void PurgeReceiptRoutes::handle(RouteId, const ApiRequest& request) {
   wire::JsonWriter writer(text);
   writer.begin_object().key("seq").number(*seq).key("edges").begin_array();
   ReceiptTotals sum;
+  std::vector<std::string_view> stopped;
   for (const auto& [name, edge] : log_.state()->membership().edges()) {
     if (!edge.has_joined()) continue;
+    if (has_stopped_before(edge, *seq)) {
+      stopped.push_back(name);
+      continue;
+    }
     const EdgeProgress line = edge_purge_progress(edge, *seq);
     sum.add(line);
     write_edge_progress_json(edge, *seq, line, writer);
     follower.last_sent[name] = line;
   }
   writer.end_array();
+  if (!stopped.empty()) {
+    writer.key("stopped").begin_array();
+    for (const std::string_view name : stopped) writer.string(name);
+    writer.end_array();
+  }
   sum.write(writer);
   writer.end_object();
   text += '\n';
@@ -162,7 +178,8 @@ void PurgeReceiptRoutes::send_progress_to_client(Follower& follower) {
   if (follower.has_ended) return;
   ReceiptTotals sum;
   for (const auto& [name, edge] : log_.state()->membership().edges()) {
-    if (edge.has_joined()) sum.add(send_progress_if_changed(follower, edge));
+    if (edge.has_joined() && !has_stopped_before(edge, follower.seq))
+      sum.add(send_progress_if_changed(follower, edge));
   }
   end_stream_if_complete(follower, sum);
 }

@@ -54,6 +54,9 @@ class PurgeReceiptRoutes final : public RouteHandler, private EdgeReportObserver
     void write(wire::JsonWriter& to) const;
   };
 
+  // Returns true if the edge has stopped cleanly without applying the entry. Receipts do not count such an
+  // edge.
+  bool has_stopped_before(const EdgeRecord& edge, std::uint64_t seq) const;
   EdgeProgress edge_purge_progress(const EdgeRecord& edge, std::uint64_t seq) const;
   void write_edge_progress_json(const EdgeRecord& edge, std::uint64_t seq, const EdgeProgress& line,
                                 wire::JsonWriter& to) const;

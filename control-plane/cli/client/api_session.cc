@@ -52,6 +52,19 @@ Error unknown(Error error) {
   return error;
 }
 
+// Returns true if the request has failed, and a repetition cannot make it take effect twice.
+bool may_repeat_request(const http::ClientRequest& request, const Result<http::ClientResponse>& answer) {
+  // A node that stops closes its idle connections, perhaps just as a request is sent.
+  const bool is_idempotent = request.method != "POST" || request.target == "/v1/config/plan";
+  if (!answer)
+    return answer.error().retryable || request.method == "GET" ||
+           (is_idempotent && answer.error().code == ErrorCode::kClosed);
+  if (answer->status != 503) return false;
+  const Result<wire::Json> problem = wire::Json::parse(answer->body);
+  const wire::Json* const type = problem ? problem->find("type") : nullptr;
+  return type != nullptr && (type->text().ends_with(":starting") || type->text().ends_with(":draining"));
+}
+
 Error with_key(Error error, const std::string& key) {
   if (error.context.ends_with('.')) error.context.pop_back();
   error.context += "; run the command again with --key " + key;
@@ -113,19 +126,33 @@ Result<wire::Json> ApiSession::request_json(const std::string& method, const std
   if (!body.empty()) http::append_field(http_request.fields, "Content-Type", "application/json");
   if (!idempotency_key.empty()) http::append_field(http_request.fields, "Idempotency-Key", idempotency_key);
   http_request.body = std::move(body);
-  select_ready_node();
-  Result<http::ClientResponse> answer = send(http_request);
-  // Fail over to another node only if the request was never delivered or is a GET.
-  for (std::size_t i = 1; i < nodes_.size() && !answer && (answer.error().retryable || method == "GET");
-       ++i) {
-    switch_to_next_node();
-    answer = send(http_request);
-  }
+  const Result<http::ClientResponse> answer = send_to_any_node(http_request);
   if (!answer) return Failure(unknown(answer.error()));
   if (answer->status < 200 || answer->status > 299) return refused(answer->status, answer->body);
   Result<wire::Json> json = wire::Json::parse(answer->body, answer_limits());
   if (!json) return Failure(unknown(json.error()));
   return json;
+}
+
+Result<http::ClientResponse> ApiSession::send_to_any_node(const http::ClientRequest& request) {
+  constexpr std::int64_t kPauseMs = 200;
+  select_ready_node();
+  bool has_tls_failed = false;
+  for (std::size_t tries = 1;; ++tries) {
+    const std::int64_t began_ms = loop_->clock().mono_ms();
+    Result<http::ClientResponse> answer = send(request);
+    if (!may_repeat_request(request, answer)) return answer;
+    if (tries >= nodes_.size()) {
+      restart_wait_ms_ -= loop_->clock().mono_ms() - began_ms + kPauseMs;
+      const bool is_permanent = !answer && answer.error().code == ErrorCode::kInvalid;
+      if (restart_wait_ms_ < 0 || is_permanent || is_past_deadline()) return answer;
+      // A node that stops may close a connection during the handshake, but a wrong certificate stays wrong.
+      if (!answer && answer.error().code == ErrorCode::kTls && std::exchange(has_tls_failed, true))
+        return answer;
+      sleep_ms(kPauseMs);
+    }
+    switch_to_next_node();
+  }
 }
 
 Result<http::ClientResponse> ApiSession::send(const http::ClientRequest& request) {

@@ -47,6 +47,10 @@ class ApiSession {
   // its outcome can be learned.
   void set_timeout(std::int64_t ms);
   bool is_past_deadline() const;
+  // Makes request_json() repeat requests that no node has accepted, so that a node's restart fails no
+  // command. All requests of the session together wait at most kRestartWaitMs.
+  static constexpr std::int64_t kRestartWaitMs = 5000;
+  void wait_for_restarting_nodes() { restart_wait_ms_ = kRestartWaitMs; }
   // Fetches all pages of a list. `name` is the JSON member that holds the items.
   [[nodiscard]] Result<std::vector<wire::Json>> fetch_all_pages(const std::string& path,
                                                                 std::string_view name);
@@ -62,6 +66,7 @@ class ApiSession {
              std::vector<http::ServerEndpoint> servers, std::string token);
   http::ClientRequest build_request(const std::string& method, const std::string& target) const;
   Result<http::ClientResponse> send(const http::ClientRequest& request);
+  Result<http::ClientResponse> send_to_any_node(const http::ClientRequest& request);
   http::HttpClient& current_node_client() { return *nodes_[node_]; }
   void select_ready_node();
   void switch_to_next_node() { node_ = (node_ + 1) % nodes_.size(); }
@@ -73,6 +78,7 @@ class ApiSession {
   bool has_chosen_ = false;
   const std::string token_;
   std::int64_t deadline_ms_ = INT64_MAX;
+  std::int64_t restart_wait_ms_ = 0;  // the remaining time
 };
 
 }  // namespace meridian::cli

@@ -131,21 +131,22 @@ bool is_rollout_in_progress(const wire::Json& status, std::uint64_t version) {
   for (const wire::Json& edge : edges->items()) {
     const wire::Json* const silent = edge.find("silent");
     const bool is_late = json_member_text(edge, "version") != json_member_text(edge, "wanted") &&
-                         edge.find("refused") == nullptr;
+                         edge.find("refused") == nullptr && edge.find("drained") == nullptr;
     if (is_late && silent != nullptr && !silent->as_bool()) return true;
   }
   return false;
 }
 
-// Returns the first edge that has rejected its target configuration version, or "" if there is none.
+// Returns the first undrained edge that has rejected its target configuration version, or "" if there is
+// none.
 std::string refusing_edge(const wire::Json& status) {
   const wire::Json* const edges = status.find("edges");
   if (edges == nullptr) return {};
   for (const wire::Json& edge : edges->items()) {
     const wire::Json* const refused = edge.find("refused");
     const std::string wanted = json_member_text(edge, "wanted");
-    if (refused != nullptr && json_member_text(*refused, "version") == wanted &&
-        json_member_text(edge, "version") != wanted)
+    if (refused != nullptr && edge.find("drained") == nullptr &&
+        json_member_text(*refused, "version") == wanted && json_member_text(edge, "version") != wanted)
       return json_member_text(edge, "name");
   }
   return {};
@@ -226,6 +227,21 @@ Result<void> finish_unchanged(ApiSession& session, const CliOptions& options, st
   return {};
 }
 
+// Waits briefly for a roll-out that lacks only the edges' reports, because it would make the next version
+// fail.
+void wait_for_ending_rollout(ApiSession& session) {
+  constexpr std::int64_t kMaxWaitMs = 10'000;
+  for (std::int64_t waited_ms = 0; waited_ms < kMaxWaitMs; waited_ms += kRolloutPollMs) {
+    const Result<wire::Json> status = session.request_json("GET", "/v1/rollout");
+    const wire::Json* const stages = status ? status->find("stages") : nullptr;
+    if (stages == nullptr || json_member_text(*status, "state") != "rolling-out") return;
+    for (const wire::Json& stage : stages->items()) {
+      if (json_member_text(stage, "wait_ms") != "0") return;
+    }
+    session.sleep_ms(kRolloutPollMs);
+  }
+}
+
 Result<void> apply(ApiSession& session, const CliOptions& options) {
   const Result<PlannedChange> planned = fetch_plan(session, options);
   if (!planned) return Failure(planned.error());
@@ -239,6 +255,7 @@ Result<void> apply(ApiSession& session, const CliOptions& options) {
   if (!options.yes) {
     if (auto said = prompt_for_confirmation("Apply these changes?"); !said) return said;
   }
+  wait_for_ending_rollout(session);
   const auto receipt =
       post_config_change(session, options, "/v1/config", planned->body, std::to_string(version - 1));
   if (!receipt) return Failure(receipt.error());

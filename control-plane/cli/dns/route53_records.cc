@@ -11,8 +11,9 @@
 namespace meridian::cli::dns_export {
 namespace {
 
-constexpr std::size_t kMaxWeightedRecords = 100;  // Route 53's limit per name and type
-constexpr std::size_t kDefaultCheckQuota = 200;   // default health check quota of an AWS account
+constexpr std::size_t kMaxWeightedRecords = 100;     // Route 53's limit per name and type
+constexpr std::size_t kDefaultRecordQuota = 10'000;  // default record quota of a hosted zone
+constexpr std::size_t kDefaultCheckQuota = 200;      // default health check quota of an AWS account
 constexpr std::size_t kMaxNameBytes = 253;
 
 using RecordFields = std::function<void(wire::JsonWriter&)>;
@@ -230,6 +231,13 @@ Result<Route53Records> build_route53_records(DnsExportPlan& plan, const Route53S
     plan.warnings.push_back(std::to_string(records.health_checks.size()) +
                             " health checks exceed the default quota of " +
                             std::to_string(kDefaultCheckQuota) + "; see --shared-checks");
+  }
+  std::size_t count = records.inner.size();
+  for (const auto& [name, sets] : records.locations) count += sets.size();
+  if (count > kDefaultRecordQuota) {
+    plan.warnings.push_back(std::to_string(count) + " records exceed a hosted zone's default quota of " +
+                            std::to_string(kDefaultRecordQuota) +
+                            "; ask AWS to raise it before you apply them");
   }
   return records;
 }

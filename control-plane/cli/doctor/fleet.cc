@@ -102,6 +102,12 @@ Result<FleetStatus> collect_fleet_status(const std::vector<std::string>& urls, c
                                          const FleetApiCallbacks& calls) {
   FleetStatus fleet;
   auto nodes = probe_nodes(urls, trust, calls.token);
+  // A node that fails at once may be restarting. The API call waits for that.
+  const auto fails_at_once = [](const ControlNodeStatus& node) {
+    return !node.ready.is_ok() && !node.ready.error.ends_with("in time");
+  };
+  if (nodes && std::all_of(nodes->begin(), nodes->end(), fails_at_once) && calls.get("/v1/overview"))
+    nodes = probe_nodes(urls, trust, calls.token);
   if (!nodes) return Failure(nodes.error());
   fleet.nodes = *std::move(nodes);
   // No control node is reachable, so skip the API calls.

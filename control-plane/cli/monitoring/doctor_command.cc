@@ -20,6 +20,7 @@ Result<void> examine_fleet(const std::string& login_path, doctor::DoctorReport& 
   const auto session = ApiSession::open(*login);
   if (!session) return Failure(session.error());
   (*session)->set_timeout(kApiTimeoutMs);
+  (*session)->wait_for_restarting_nodes();
   TlsClientOptions trust;
   trust.ca_file = login->ca_file;
   trust.pin = login->pin;

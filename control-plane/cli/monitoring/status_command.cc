@@ -67,6 +67,12 @@ std::string status_as_json(const StatusAnswers& answers) {
   return text + "\n";
 }
 
+bool is_evidence_imminent(const StatusAnswers& answers) {
+  const std::string why = json_member_text(answers.problems, "why");
+  return why.starts_with("The control node has just started") ||
+         why.starts_with("Most outside checks have no result yet");
+}
+
 // See https://no-color.org.
 bool is_colour_wanted() {
   const char* const no_colour = std::getenv("NO_COLOR");
@@ -78,7 +84,13 @@ bool is_colour_wanted() {
 }  // namespace
 
 Result<int> show_fleet_status(const CliOptions& options) {
-  const Result<StatusAnswers> answers = fetch_status_answers(options);
+  Result<StatusAnswers> answers = fetch_status_answers(options);
+  // After a restart of a node or an edge, the first reports and checks take a second or two.
+  constexpr useconds_t kPauseUs = 250'000;
+  for (int tries = 0; tries < 12 && answers && is_evidence_imminent(*answers); ++tries) {
+    ::usleep(kPauseUs);
+    answers = fetch_status_answers(options);
+  }
   if (!answers) return Failure(answers.error());
   print(options.json ? status_as_json(*answers) : format_fleet_status(*answers, is_colour_wanted()));
   if (const Result<void> written = check_stdout_errors(); !written) return Failure(written.error());

@@ -49,7 +49,12 @@ Failure not_proven(const std::string& why) {
 
 Result<void> verify(ApiSession& session, const CliOptions& options, const PurgeToVerify& purge,
                     const wire::Json& receipt) {
-  const auto edges = session.fetch_all_pages("/v1/edges", "edges");
+  auto edges = session.fetch_all_pages("/v1/edges", "edges");
+  if (const wire::Json* const stopped = edges ? receipt.find("stopped") : nullptr) {
+    for (const wire::Json& name : stopped->items())
+      std::erase_if(*edges,
+                    [&](const wire::Json& edge) { return json_member_text(edge, "name") == name.text(); });
+  }
   const auto checks = edges ? verify_purge_on_edges(purge, *edges) : Failure(edges.error());
   if (options.json) print(as_json(receipt, checks ? *checks : std::vector<PurgeVerificationResult>()));
   if (!checks) return not_proven(": " + checks.error().context);

@@ -41,6 +41,14 @@ bool have_all_counted(const wire::Json& receipt) {
                      [](const wire::Json& edge) { return json_member_number(edge, "objects") > 0; });
 }
 
+std::string format_stopped_edges(const wire::Json& receipt) {
+  const wire::Json* const stopped = receipt.find("stopped");
+  if (stopped == nullptr) return "";
+  std::string names;
+  for (const wire::Json& name : stopped->items()) names.append(names.empty() ? "" : ", ").append(name.text());
+  return "stopped, and will apply the purge before serving from the cache again: " + names + "\n";
+}
+
 // Redraws the progress bars in place on a terminal.
 class ProgressBars {
  public:
@@ -100,8 +108,9 @@ std::string format_region_progress_bars(const wire::Json& receipt) {
 }
 
 std::string format_purge_receipt(const wire::Json& receipt, bool is_soft) {
+  const std::string stopped = format_stopped_edges(receipt);
   if (receipt_edges(receipt).empty())
-    return "no edge has joined the cluster yet, so there is none to wait for\n";
+    return stopped.empty() ? "no edge has joined the cluster yet, so there is none to wait for\n" : stopped;
   std::vector<std::vector<std::string>> rows = {{"EDGE", "REGION", "STATE", "APPLIED AT (UTC)", "OBJECTS"}};
   for (const wire::Json& edge : receipt_edges(receipt)) {
     const auto applied_ms = static_cast<std::int64_t>(json_member_number(edge, "applied_ms"));
@@ -123,7 +132,7 @@ std::string format_purge_receipt(const wire::Json& receipt, bool is_soft) {
     hits += "; GET /v1/purges/" + seq + " shows the count later.\n";
   }
   return format_table(rows) + "seq " + seq + ": applied by " + json_member_text(receipt, "applied") + " of " +
-         format_count(json_member_number(receipt, "total"), "edge") + ", " + hits;
+         format_count(json_member_number(receipt, "total"), "edge") + ", " + hits + stopped;
 }
 
 Result<wire::Json> wait_for_purge_receipt(ApiSession& session, const CliOptions& options, std::uint64_t seq) {

@@ -91,7 +91,10 @@ FleetSteeringMap replace_fleet_config(FleetSteeringMap map, config::FleetConfig 
 Result<std::unique_ptr<ApiSession>> open_api_session(const CliOptions& options) {
   const auto kept = read_login(options.login_file.empty() ? default_login_path() : options.login_file);
   if (!kept) return Failure(kept.error());
-  return ApiSession::open(*kept);
+  auto session = ApiSession::open(*kept);
+  // The shell's completion must not hang.
+  if (session && options.command != CliOptions::Command::kNames) (*session)->wait_for_restarting_nodes();
+  return session;
 }
 
 Result<FleetSteeringMap> load_steering_map(const CliOptions& options, const std::string& file) {

@@ -154,10 +154,9 @@ bool RequestCollapser::was_purged_meanwhile(const Fill& fill) const {
   const PurgeIndex& purges = context_.purges();
   const std::uint64_t began = fill.start_purge_seq();
   if (purges.is_newer_than_all_purges(began)) return false;
-  // During an upgrade, assume a purge: the other process may have acknowledged a purge that this process has
-  // not seen.
+  // Assume a purge if one may have completed that this process has not seen.
   const ControlThread* const control = context_.control_thread();
-  if (control != nullptr ? control->is_journal_locked_elsewhere() : purges.has_missing_purges()) return true;
+  if (control != nullptr ? control->may_lack_completed_purges() : purges.has_missing_purges()) return true;
   const bool is_known = fill.current_status().result == Fill::Result::kShared;
   const PurgeableObjectInfo subject =
       describe_fetched_object(*request_state_.site, request_state_.key.text, request_state_.hash,

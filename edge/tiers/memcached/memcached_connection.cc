@@ -20,8 +20,7 @@ MemcachedConnection::MemcachedConnection(EventLoop& loop, Resolver& resolver, Se
       server_(server),
       reader_(pool.options().max_object_bytes + kFixedBytes),
       deadline_(loop, [this] { fail_pending_requests(ErrorCode::kTimeout); }),
-      flush_soon_(loop, [this] { flush(); }),
-      fail_soon_(loop, [this] { fail_pending_requests(ErrorCode::kUnresolved); }) {}
+      flush_soon_(loop, [this] { flush(); }) {}
 
 MemcachedConnection::~MemcachedConnection() {
   // `failing_` is set if a callback in fail_pending_requests() is destroying this connection. Detach the
@@ -115,28 +114,16 @@ void MemcachedConnection::report_to_breaker(PendingRequest& request, bool is_suc
 
 void MemcachedConnection::open() {
   state_ = State::kConnecting;
-  const ServerAddress& address = server_.address;
-  auto running = resolver_.resolve(
-      address.host, address.port,
-      [this](Result<std::vector<SocketAddress>> found) { connect_to(std::move(found).value_or({})); });
-  // If the name resolved synchronously, `opening_` already holds the connect operation.
-  if (running) opening_ = std::move(running);
-}
-
-void MemcachedConnection::connect_to(const std::vector<SocketAddress>& addresses) {
-  // Defer the failure, so that callbacks never run inside the caller's request.
-  if (addresses.empty()) return fail_soon_.schedule();
   server_.connects.fetch_add(1, std::memory_order_relaxed);
-  const SocketAddress& address = addresses[attempts_++ % addresses.size()];
-  opening_ =
-      connect(loop_, address, {.timeout_ms = pool_.options().timeout_ms, .tls = nullptr, .server_name = {}},
-              [this](Result<std::unique_ptr<Stream>> stream) { on_connected(std::move(stream)); });
+  opening_ = connect_to_host(
+      loop_, resolver_, {server_.address.host, server_.address.port},
+      {.timeout_ms = pool_.options().timeout_ms, .tls = nullptr, .server_name = {}}, unanswered_,
+      [this](Result<std::unique_ptr<Stream>> stream) { on_connected(std::move(stream)); });
 }
 
 void MemcachedConnection::on_connected(Result<std::unique_ptr<Stream>> stream) {
   const std::unique_ptr<AsyncOperation> done = std::move(opening_);
   if (!stream) return fail_pending_requests(stream.error().code);
-  attempts_ = 0;
   stream_ = std::move(*stream);
   stream_->set_handler(this);
   reader_.reset();
@@ -151,7 +138,6 @@ void MemcachedConnection::close() {
   unsent_.clear();
   deadline_.cancel();
   flush_soon_.cancel();
-  fail_soon_.cancel();
 }
 
 void MemcachedConnection::fail_pending_requests(ErrorCode cause) {

@@ -10,7 +10,7 @@
 #include "edge/tiers/memcached/server_pool.h"
 #include "lib/net/loop/destruction_guard.h"
 #include "lib/net/loop/event_loop.h"
-#include "lib/net/socket/connect.h"
+#include "lib/net/socket/connect_any.h"
 #include "lib/net/stream.h"
 
 namespace meridian::memcached {
@@ -69,7 +69,6 @@ class MemcachedConnection final : private StreamHandler {
   void send(std::string_view text) { unsent_.push_back(SharedBytes::copy_of(text)); }
 
   void open();
-  void connect_to(const std::vector<SocketAddress>& addresses);
   void on_connected(Result<std::unique_ptr<Stream>> stream);
   void close();
   // Closes the connection and fails all pending requests. The callbacks may destroy this object.
@@ -97,10 +96,9 @@ class MemcachedConnection final : private StreamHandler {
   ServerPool& pool_;
   ServerState& server_;
   State state_ = State::kIdle;
+  UnresponsiveAddresses unanswered_;
   std::unique_ptr<AsyncOperation> opening_;
   std::unique_ptr<Stream> stream_;
-  // Connection attempts since the last success; rotates through the server's addresses.
-  std::size_t attempts_ = 0;
   ReplyReader reader_;
   std::deque<PendingRequest> pending_;
   std::deque<PendingRequest>* failing_ = nullptr;  // the requests being failed, while their callbacks run
@@ -108,7 +106,6 @@ class MemcachedConnection final : private StreamHandler {
   std::uint64_t write_bytes_ = 0;
   Timer deadline_;
   DeferredCall flush_soon_;
-  DeferredCall fail_soon_;
   DestructionGuard lifeline_;
 };
 

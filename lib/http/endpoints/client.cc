@@ -85,14 +85,6 @@ class HttpClient::ClientExchange final : public AsyncOperation, private StreamHa
   void begin() {
     generation_ = client_.generation_;
     if (auto idle = client_.pop_idle_connection()) return attach_stream(std::move(idle));
-    auto operation = client_.resolver_.resolve(
-        client_.server_.host, client_.server_.port,
-        [this](Result<std::vector<SocketAddress>> found) { on_addresses(std::move(found)); });
-    if (operation != nullptr) operation_ = std::move(operation);
-  }
-  void on_addresses(Result<std::vector<SocketAddress>> found) {
-    if (!found) return end(Failure(found.error()));
-    if (found->empty()) return fail_with(ErrorCode::kUnavailable, "has no address");
     ConnectOptions options;
     options.timeout_ms = timeout_ms_;
     options.tls = client_.server_.tls;
@@ -100,13 +92,17 @@ class HttpClient::ClientExchange final : public AsyncOperation, private StreamHa
     options.server_name = server.server_name.empty() ? server.host : server.server_name;
     options.source = server.source;
     options.preamble = server.preamble;
-    operation_ = connect_to_any_address(client_.loop_, *std::move(found), options, client_.unanswered_,
-                                        [this](Result<std::unique_ptr<Stream>> stream) {
-                                          if (stream) return attach_stream(*std::move(stream));
-                                          const bool is_tls = stream.error().code == ErrorCode::kTls;
-                                          fail_with(is_tls ? ErrorCode::kTls : ErrorCode::kUnavailable,
-                                                    std::move(stream.error().context));
-                                        });
+    operation_ = connect_to_host(client_.loop_, client_.resolver_, {server.host, server.port}, options,
+                                 client_.unanswered_, [this](Result<std::unique_ptr<Stream>> stream) {
+                                   if (stream) return attach_stream(*std::move(stream));
+                                   // The errors of a resolver name the host themselves.
+                                   if (stream.error().code == ErrorCode::kUnresolved ||
+                                       stream.error().source == ErrorSource::kOperator)
+                                     return end(Failure(stream.error()));
+                                   const bool is_tls = stream.error().code == ErrorCode::kTls;
+                                   fail_with(is_tls ? ErrorCode::kTls : ErrorCode::kUnavailable,
+                                             std::move(stream.error().context));
+                                 });
   }
   void attach_stream(std::unique_ptr<Stream> stream) {
     stream_ = std::move(stream);

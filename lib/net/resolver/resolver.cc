@@ -5,6 +5,7 @@
 
 #include "lib/net/resolver/dns_client.h"
 #include "lib/net/resolver/hosts_file.h"
+#include "lib/net/resolver/moved_host_detector.h"
 #include "lib/net/resolver/srv_resolver.h"
 #include "lib/net/socket/connect.h"
 
@@ -64,6 +65,7 @@ struct Entry {
   // When to drop `addresses` after NXDOMAIN or NODATA; 0 until such an answer arrives.
   std::int64_t gone_until_ms = 0;
   std::int64_t refresh_at_ms = 0;  // the cached result is served without a new query until this time
+  std::int64_t requery_at_ms = 0;  // the same for resolve_again()
   std::string failure;             // why the last lookup failed; empty after a complete answer
   std::vector<std::shared_ptr<Waiter>> waiters;
   std::vector<std::string> full_names;  // search list candidates, tried until one has addresses
@@ -93,9 +95,18 @@ class DnsResolver final : public Resolver {
         dns_(loop, {options.nameserver, options.resolv_conf, options.timeout_ms}),
         services_(loop, dns_, *this, options_) {}
 
-  std::unique_ptr<AsyncOperation> resolve(const std::string& host, std::uint16_t port, Done done) override;
+  std::unique_ptr<AsyncOperation> resolve(const std::string& host, std::uint16_t port, Done done) override {
+    return look_up(host, port, false, std::move(done));
+  }
+  std::unique_ptr<AsyncOperation> resolve_again(const std::string& host, std::uint16_t port,
+                                                Done done) override {
+    return look_up(host, port, true, std::move(done));
+  }
+  std::shared_ptr<MovedHostDetector> moved_host_detector() override { return moved_hosts_; }
 
  private:
+  std::unique_ptr<AsyncOperation> look_up(const std::string& host, std::uint16_t port, bool is_requery,
+                                          Done done);
   void end_lookup_failure(const std::string& name);
   Entry& find_or_create_entry(const std::string& name);
   void evict_if_full();
@@ -119,9 +130,11 @@ class DnsResolver final : public Resolver {
   std::unordered_map<std::string, std::unique_ptr<Entry>> entries_;
   DnsClient dns_;
   SrvResolver services_;
+  const std::shared_ptr<MovedHostDetector> moved_hosts_ = std::make_shared<MovedHostDetector>(loop_, *this);
 };
 
-std::unique_ptr<AsyncOperation> DnsResolver::resolve(const std::string& host, std::uint16_t port, Done done) {
+std::unique_ptr<AsyncOperation> DnsResolver::look_up(const std::string& host, std::uint16_t port,
+                                                     bool is_requery, Done done) {
   if (const auto literal = SocketAddress::from_ip(host, port)) {
     done(Addresses{*literal});
     return nullptr;
@@ -133,7 +146,7 @@ std::unique_ptr<AsyncOperation> DnsResolver::resolve(const std::string& host, st
     done(fail(ErrorCode::kInvalid, ErrorSource::kOperator, "\"" + host + "\" is not a valid host name"));
     return nullptr;
   }
-  if (port == 0 && is_srv_name(name)) return services_.resolve(requested_name, std::move(done));
+  if (port == 0 && is_srv_name(name)) return services_.resolve(requested_name, is_requery, std::move(done));
   hosts_.refresh(loop_.now_ms());
   if (const Addresses* listed = hosts_.find(name)) {
     end_lookup_failure(requested_name);
@@ -145,8 +158,12 @@ std::unique_ptr<AsyncOperation> DnsResolver::resolve(const std::string& host, st
     return nullptr;
   }
   Entry& entry = find_or_create_entry(requested_name);
-  if (entry.queries_in_flight == 0 && entry.refresh_at_ms <= loop_.now_ms()) start_lookup(entry);
-  if (answer_from_cache(entry, port, done)) return nullptr;
+  const bool is_requery_due = is_requery && entry.requery_at_ms <= loop_.now_ms();
+  if (is_requery_due) entry.requery_at_ms = loop_.now_ms() + kRequeryMs;
+  if (entry.queries_in_flight == 0 && (is_requery_due || entry.refresh_at_ms <= loop_.now_ms()))
+    start_lookup(entry);
+  const bool awaits_query = is_requery && entry.queries_in_flight != 0 && entry.failure.empty();
+  if (!awaits_query && answer_from_cache(entry, port, done)) return nullptr;
   auto waiter = std::make_shared<Waiter>(Waiter{std::move(done), port});
   entry.waiters.push_back(waiter);
   return std::make_unique<Waiting>(std::move(waiter));

@@ -26,6 +26,7 @@ struct SrvResolver::CachedService {
   // arrives.
   std::int64_t gone_until_ms = 0;
   std::int64_t refresh_at_ms = 0;       // the cached result is served without a new query until this time
+  std::int64_t requery_at_ms = 0;       // the same for Resolver::resolve_again()
   std::string failure;                  // why the last lookup failed; empty after a success
   std::vector<std::string> full_names;  // search list candidates, tried until one has records
   std::size_t name_index = 0;           // index into `full_names` of the running query
@@ -38,8 +39,9 @@ struct SrvResolver::CachedService {
 // One caller's lookup: waits for the SRV records, then for the addresses of their targets.
 class SrvResolver::Lookup final : public AsyncOperation {
  public:
-  Lookup(SrvResolver& resolver, Resolver::Done done)
+  Lookup(SrvResolver& resolver, bool is_requery, Resolver::Done done)
       : resolver_(resolver),
+        is_requery_(is_requery),
         done_(std::move(done)),
         next_(resolver.loop_, [this] { is_resolving_targets_ ? finish() : resolve_targets(); }),
         others_(resolver.loop_, [this] { finish(); }) {}
@@ -72,8 +74,9 @@ class SrvResolver::Lookup final : public AsyncOperation {
     open_ = records_.size();
     found_.resize(records_.size());
     address_lookups_.resize(records_.size());
+    const auto look_up = is_requery_ ? &Resolver::resolve_again : &Resolver::resolve;
     for (std::size_t i = 0; i < records_.size(); ++i) {
-      address_lookups_[i] = resolver_.hosts_.resolve(
+      address_lookups_[i] = (resolver_.hosts_.*look_up)(
           records_[i].host + ".", records_[i].port,
           [this, i](Result<std::vector<SocketAddress>> addresses) { on_host(i, std::move(addresses)); });
     }
@@ -102,6 +105,7 @@ class SrvResolver::Lookup final : public AsyncOperation {
   }
 
   SrvResolver& resolver_;
+  const bool is_requery_;
   Resolver::Done done_;
   CachedService* service_ = nullptr;  // set while waiting for this service's records
   std::vector<ServiceRecord> records_;
@@ -124,13 +128,17 @@ SrvResolver::~SrvResolver() {
   }
 }
 
-std::unique_ptr<AsyncOperation> SrvResolver::resolve(const std::string& name, Resolver::Done done) {
+std::unique_ptr<AsyncOperation> SrvResolver::resolve(const std::string& name, bool is_requery,
+                                                     Resolver::Done done) {
   CachedService& service = find_or_add_service(name);
-  if (!service.is_open && service.refresh_at_ms <= loop_.now_ms()) send_query(service);
-  auto lookup = std::make_unique<Lookup>(*this, std::move(done));
+  const bool is_expired = service.refresh_at_ms <= loop_.now_ms();
+  const bool is_requery_due = is_requery && service.requery_at_ms <= loop_.now_ms();
+  if (is_requery_due) service.requery_at_ms = loop_.now_ms() + Resolver::kRequeryMs;
+  if (!service.is_open && (is_expired || is_requery_due)) send_query(service);
+  auto lookup = std::make_unique<Lookup>(*this, is_requery, std::move(done));
   // While DNS is failing, serve stale records at once instead of waiting for the query.
   const bool is_failing = !service.failure.empty() && has_usable_records(service);
-  if (service.is_open && !is_failing)
+  if (service.is_open && !is_failing && (is_expired || is_requery))
     lookup->wait_for(service);
   else
     lookup->accept_records(service);

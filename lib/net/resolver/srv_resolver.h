@@ -29,8 +29,10 @@ class SrvResolver {
   SrvResolver& operator=(const SrvResolver&) = delete;
 
   // Resolves `name` to addresses with ports, ordered anew on each call by priority and weighted random
-  // choice. `done` is as in Resolver::resolve(), but is never called synchronously.
-  [[nodiscard]] std::unique_ptr<AsyncOperation> resolve(const std::string& name, Resolver::Done done);
+  // choice. `done` is as in Resolver::resolve(), but is never called synchronously. `is_requery` selects
+  // Resolver::resolve_again().
+  [[nodiscard]] std::unique_ptr<AsyncOperation> resolve(const std::string& name, bool is_requery,
+                                                        Resolver::Done done);
 
  private:
   struct CachedService;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "lib/base/result.h"
@@ -51,6 +52,8 @@ StreamConnector& system_network();
 // Connects using the event loop's StreamConnector.
 [[nodiscard]] std::unique_ptr<AsyncOperation> connect(EventLoop& loop, const SocketAddress& address,
                                                       const ConnectOptions& options, ConnectCallback done);
+
+class MovedHostDetector;
 
 // Non-blocking DNS resolver for one event loop.
 //
@@ -99,6 +102,8 @@ class Resolver {
   static constexpr std::int64_t kMaxStaleMs = 3 * 86'400'000;
   static constexpr std::int64_t kMaxStaleAfterNegativeMs = 30'000;
   static constexpr std::int64_t kFailureTtlMs = 1000;
+  // Minimum time between two queries of resolve_again() for one name.
+  static constexpr std::int64_t kRequeryMs = 1000;
   // Maximum number of cached names.
   static constexpr std::size_t kMaxCachedNames = 16'384;
 
@@ -108,6 +113,14 @@ class Resolver {
   // Resolves a host. If the answer is already known, may call `done` synchronously and return nullptr.
   [[nodiscard]] virtual std::unique_ptr<AsyncOperation> resolve(const std::string& host, std::uint16_t port,
                                                                 Done done) = 0;
+  // Like resolve(), but queries even if the cached answer has not expired, because one of its addresses has
+  // failed. The query continues if the operation is destroyed, and does not delay callers of resolve().
+  [[nodiscard]] virtual std::unique_ptr<AsyncOperation> resolve_again(const std::string& host,
+                                                                      std::uint16_t port, Done done) {
+    return resolve(host, port, std::move(done));
+  }
+  // Returns the state that the connections to resolved hosts share, or nullptr if addresses never change.
+  virtual std::shared_ptr<MovedHostDetector> moved_host_detector() { return nullptr; }
 };
 
 }  // namespace meridian

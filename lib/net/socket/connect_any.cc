@@ -1,9 +1,11 @@
 #include "lib/net/socket/connect_any.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "lib/base/check.h"
+#include "lib/net/resolver/moved_host_detector.h"
 
 namespace meridian {
 namespace {
@@ -17,33 +19,43 @@ int connect_error_rank(ErrorCode code) {
 
 class ConnectingToAny final : public AsyncOperation {
  public:
-  ConnectingToAny(EventLoop& loop, std::vector<SocketAddress> addresses, const ConnectOptions& options,
-                  UnresponsiveAddresses& unanswered, ConnectCallback done)
+  ConnectingToAny(EventLoop& loop, const ConnectOptions& options, UnresponsiveAddresses& unanswered,
+                  ConnectCallback done)
       : loop_(loop),
-        addresses_(std::move(addresses)),
         options_(options),
         end_ms_(loop.now_ms() + options.timeout_ms),
         unanswered_(unanswered),
         done_(std::move(done)),
-        next_(loop, [this] { try_next(); }) {
-    CHECK(!addresses_.empty());
-    if (addresses_.size() > 1) unanswered_.move_unresponsive_last(addresses_, loop.now_ms());
-    running_.resize(addresses_.size());
-    try_next();
-  }
+        next_(loop, [this] { try_next(); }) {}
   // If the caller cancels early, still record the addresses that did not respond in time.
   ~ConnectingToAny() override {
-    for (std::size_t i = 0; i < running_.size() && i + 1 < tried_; ++i) {
+    for (std::size_t i = 0; i < running_.size() && (i + 1 < tried_ || (i == 0 && addresses_.size() > 1));
+         ++i) {
       if (running_[i] != nullptr) unanswered_.add(addresses_[i], loop_.now_ms());
     }
   }
 
- private:
+  // Adds the addresses that are new, and tries one at once. May be called after a failure has been reported;
+  // the callback then runs again.
+  void add_addresses(std::vector<SocketAddress> addresses) {
+    std::erase_if(addresses, [this](const SocketAddress& address) {
+      return std::find(addresses_.begin(), addresses_.end(), address) != addresses_.end();
+    });
+    if (addresses.empty()) return;
+    if (addresses.size() > 1) unanswered_.move_unresponsive_last(addresses, loop_.now_ms());
+    addresses_.insert(addresses_.begin() + static_cast<std::ptrdiff_t>(tried_), addresses.begin(),
+                      addresses.end());
+    running_.resize(addresses_.size());
+    if (running() == kMaxParallelAttempts) running_[tried_ - 1].reset();
+    try_next();
+  }
+  std::size_t tried() const { return tried_; }
   std::size_t running() const {
     return static_cast<std::size_t>(
         std::count_if(running_.begin(), running_.end(), [](const auto& one) { return one != nullptr; }));
   }
 
+ private:
   void try_next() {
     if (tried_ == addresses_.size() || running() == kMaxParallelAttempts) return;
     const std::size_t index = tried_++;
@@ -65,7 +77,7 @@ class ConnectingToAny final : public AsyncOperation {
     if (error_.context.empty() || rank >= std::max(connect_error_rank(error_.code), 1))
       error_ = std::move(stream.error());
     if (loop_.now_ms() < end_ms_) try_next();
-    if (running() == 0) finish(Failure(std::move(error_)));
+    if (running() == 0) finish(Failure(error_));
   }
 
   // Records the addresses that were tried before the successful one and have not responded.
@@ -81,7 +93,7 @@ class ConnectingToAny final : public AsyncOperation {
   void finish(Result<std::unique_ptr<Stream>> result) {
     next_.cancel();
     running_.clear();
-    const ConnectCallback done = std::move(done_);
+    const ConnectCallback done = done_;
     done(std::move(result));
   }
 
@@ -96,6 +108,100 @@ class ConnectingToAny final : public AsyncOperation {
   std::size_t tried_ = 0;
   Error error_{};
   Timer next_;
+};
+
+class ConnectingToHost final : public AsyncOperation {
+ public:
+  ConnectingToHost(EventLoop& loop, Resolver& resolver, NamedServer server, const ConnectOptions& options,
+                   UnresponsiveAddresses& unanswered, ConnectCallback done)
+      : loop_(loop),
+        resolver_(resolver),
+        server_(std::move(server)),
+        detector_(SocketAddress::from_ip(server_.host, server_.port) ? nullptr
+                                                                     : resolver.moved_host_detector()),
+        end_ms_(loop.now_ms() + options.timeout_ms),
+        done_(std::move(done)),
+        attempts_(loop, options, unanswered,
+                  [this](Result<std::unique_ptr<Stream>> stream) { on_attempts_ended(std::move(stream)); }),
+        silence_(loop, [this] { resolve_again(); }),
+        deadline_(loop, [this] { fail_unless_connecting(); }),
+        failing_(loop, [this] { fail_unless_connecting(); }) {
+    deadline_.arm(options.timeout_ms);
+    lookup_ =
+        resolver_.resolve(server_.host, server_.port, [this](Found found) { on_resolved(std::move(found)); });
+  }
+  // The caller's own timeout may be shorter than kAttemptDelayMs.
+  ~ConnectingToHost() override {
+    if (attempts_.running() > 0) refresh_name();
+  }
+
+ private:
+  using Found = Result<std::vector<SocketAddress>>;
+
+  void on_resolved(Found found) {
+    if (found && found->empty())
+      found = fail(ErrorCode::kUnresolved, ErrorSource::kOrigin, "has no address", true);
+    if (found && server_.filter) {
+      if (Result<void> allowed = server_.filter(*found); !allowed) found = Failure(allowed.error());
+    }
+    if (found)
+      attempts_.add_addresses(*std::move(found));
+    else if (!error_)
+      error_ = std::move(found.error());
+    if (attempts_.running() == 0) return failing_.schedule();
+    if (!detector_.expired()) silence_.arm(kAttemptDelayMs);
+  }
+
+  void resolve_again() {
+    silence_.cancel();
+    lookup_ = resolver_.resolve_again(server_.host, server_.port,
+                                      [this](Found found) { on_resolved(std::move(found)); });
+  }
+
+  void refresh_name() {
+    if (const auto detector = detector_.lock()) detector->refresh(server_.host, server_.port);
+  }
+
+  void on_attempts_ended(Result<std::unique_ptr<Stream>> stream) {
+    if (!stream && !detector_.expired() && loop_.now_ms() < end_ms_) {
+      error_ = std::move(stream.error());
+      return resolve_again();
+    }
+    if (!stream || attempts_.tried() > 1) refresh_name();
+    if (const auto detector = detector_.lock(); detector && stream)
+      stream = detector->watch(*std::move(stream), server_.host, server_.port);
+    finish(std::move(stream));
+  }
+
+  // Running attempts have the same deadline, and a more precise error.
+  void fail_unless_connecting() {
+    if (attempts_.running() > 0) return;
+    finish(error_ ? Failure(*error_)
+                  : fail(ErrorCode::kTimeout, ErrorSource::kOrigin,
+                         "its host name was not resolved in time; check the name servers", true));
+  }
+
+  // Delivers the result to the callback, which may destroy this operation.
+  void finish(Result<std::unique_ptr<Stream>> result) {
+    lookup_.reset();
+    silence_.cancel();
+    deadline_.cancel();
+    failing_.cancel();
+    std::exchange(done_, nullptr)(std::move(result));
+  }
+
+  EventLoop& loop_;
+  Resolver& resolver_;
+  const NamedServer server_;
+  const std::weak_ptr<MovedHostDetector> detector_;  // empty if the server's addresses cannot change
+  const std::int64_t end_ms_;
+  ConnectCallback done_;
+  ConnectingToAny attempts_;
+  std::unique_ptr<AsyncOperation> lookup_;
+  std::optional<Error> error_;
+  Timer silence_;
+  Timer deadline_;
+  DeferredCall failing_;
 };
 
 }  // namespace
@@ -131,7 +237,17 @@ std::unique_ptr<AsyncOperation> connect_to_any_address(EventLoop& loop, std::vec
                                                        const ConnectOptions& options,
                                                        UnresponsiveAddresses& unanswered,
                                                        ConnectCallback done) {
-  return std::make_unique<ConnectingToAny>(loop, std::move(addresses), options, unanswered, std::move(done));
+  CHECK(!addresses.empty());
+  auto attempts = std::make_unique<ConnectingToAny>(loop, options, unanswered, std::move(done));
+  attempts->add_addresses(std::move(addresses));
+  return attempts;
+}
+
+std::unique_ptr<AsyncOperation> connect_to_host(EventLoop& loop, Resolver& resolver, NamedServer server,
+                                                const ConnectOptions& options,
+                                                UnresponsiveAddresses& unanswered, ConnectCallback done) {
+  return std::make_unique<ConnectingToHost>(loop, resolver, std::move(server), options, unanswered,
+                                            std::move(done));
 }
 
 }  // namespace meridian

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "lib/base/mutex.h"
@@ -43,5 +45,21 @@ inline constexpr std::size_t kMaxParallelAttempts = 4;
                                                                      const ConnectOptions& options,
                                                                      UnresponsiveAddresses& unanswered,
                                                                      ConnectCallback done);
+
+struct NamedServer {
+  std::string host;  // a host name, an SRV name or an IP address
+  std::uint16_t port = 0;
+  // Optional. Removes forbidden addresses from each answer, and fails if none remains.
+  std::function<Result<void>(std::vector<SocketAddress>&)> filter = nullptr;
+};
+// Resolves a server, and connects like connect_to_any_address(); the timeout includes the lookup. If an
+// address fails or stays silent for kAttemptDelayMs, the name is looked up again whatever its TTL, and new
+// addresses join the attempts. A MovedHostDetector watches the connection. `done` is never called
+// synchronously.
+[[nodiscard]] std::unique_ptr<AsyncOperation> connect_to_host(EventLoop& loop, Resolver& resolver,
+                                                              NamedServer server,
+                                                              const ConnectOptions& options,
+                                                              UnresponsiveAddresses& unanswered,
+                                                              ConnectCallback done);
 
 }  // namespace meridian

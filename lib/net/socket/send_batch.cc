@@ -38,6 +38,7 @@ BatchedSend::BatchedSend(EventLoop& loop, Stream& stream, Owner& owner) : stream
 
 void BatchedSend::schedule() {
   if (is_scheduled()) return;
+  stream_.before_direct_write();
   result_ = {IoResult::Kind::kWouldBlock, 0, 0};
   insert_before(batch_->waiting_);
 }

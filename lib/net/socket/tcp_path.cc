@@ -29,6 +29,13 @@ TcpSegmentCounts tcp_segment_counts(int socket) {
   return {info[kDataSegsOut], info[kTotalRetrans]};
 }
 
+bool is_tcp_peer_silent(int socket) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return false;
+  return info.tcpi_retransmits >= 2 || info.tcpi_probes >= 2;
+}
+
 // Errors are ignored, since the only effect is that the kernel queues more data.
 void limit_unsent_bytes(int socket, std::size_t bytes) {
   const int value = static_cast<int>(bytes);

@@ -16,6 +16,10 @@ struct TcpSegmentCounts {
 // Returns zeros if `socket` is not a TCP socket.
 TcpSegmentCounts tcp_segment_counts(int socket);
 
+// Returns true if the peer has ignored several retransmissions or window probes in a row. The kernel of a
+// slow server answers both.
+bool is_tcp_peer_silent(int socket);
+
 // Limits the socket's queue of unsent data to `bytes` (TCP_NOTSENT_LOWAT). The socket accepts no more writes
 // while that limit is reached. Bytes that are sent but unacknowledged do not count.
 void limit_unsent_bytes(int socket, std::size_t bytes);

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "lib/net/socket/connect.h"
@@ -16,8 +17,8 @@ inline NetworkPathFault classify_connect_error(const Error& error) {
                                                                : NetworkPathFault::kNone;
 }
 
-// Opens one connection to a target: resolves its name, then connects to the first address that accepts
-// (connect_to_any_address), all within one deadline. Used on one event loop; destroying it cancels.
+// Opens one connection to a target, at an address or Unix socket that the operator allows. Used on one event
+// loop; destroying it cancels.
 class Connector {
  public:
   using Done = std::function<void(Result<std::unique_ptr<Stream>>)>;
@@ -32,26 +33,17 @@ class Connector {
 
  private:
   void connect_to_socket(std::int64_t timeout_ms);
-  void on_resolved(Result<std::vector<SocketAddress>> addresses);
-  // Removes the resolved addresses that the outbound address rules forbid.
-  void remove_forbidden_addresses();
-  void connect_to_resolved_addresses();
+  Result<void> remove_forbidden_addresses(std::vector<SocketAddress>& addresses);
+  Failure count_forbidden(const std::string& why);
   void deliver_connect_result(Result<std::unique_ptr<Stream>> result);
 
   EventLoop& loop_;
   SharedTargetState& target_;
   const std::shared_ptr<TlsClientContext> tls_;
-  const std::int64_t deadline_ms_;
   const std::shared_ptr<const OutboundAddressRules> address_rules_;
-  const SocketAddress source_;
   Done done_;
-  Timer deadline_;
-  DeferredCall
-      soon_;  // defers connect_to_resolved_addresses(), because the resolver may call back synchronously
-  bool is_resolved_ = false;
+  DeferredCall reject_socket_;
   bool has_tried_address_ = false;
-  std::vector<SocketAddress> addresses_;
-  Error last_error_;
   std::unique_ptr<AsyncOperation> operation_;
 };
 

@@ -372,5 +372,31 @@ TEST(ErrorRates, OutliveARestartOfAnEdge) {
   EXPECT_EQ(rates.current_version_counts("a").requests, 0U);
 }
 
+TEST(RolloutOfChangingFleet, DrainedEdgeRollsBackOnlyIfNoOtherEdgeServes) {
+  for (const bool are_all_drained : {false, true}) {
+    Fleet fleet({wire::RolloutStage{}});
+    for (Fleet::Edge& edge : fleet.edges) edge.seen.is_drained = are_all_drained;
+    fleet.edges[1].seen.is_drained = fleet.edges[1].refuses = true;
+    fleet.begin();
+    EXPECT_EQ(fleet.pass(1000).kind, are_all_drained ? Kind::kRollBack : Kind::kFinish);
+  }
+}
+
+TEST(RolloutOfChangingFleet, AbsentEdgesDelayNothing) {
+  for (const std::size_t absent : {1U, 4U}) {
+    Fleet fleet({wire::RolloutStage{}});
+    fleet.begin();
+    for (std::size_t i = 0; i < absent; ++i) fleet.edges[i].seen.is_absent = fleet.edges[i].is_silent = true;
+    EXPECT_EQ(fleet.pass(1000).kind, Kind::kFinish);
+  }
+}
+
+TEST(RolloutOfChangingFleet, StoppedCanaryDoesNotPassItsStage) {
+  Fleet fleet({wire::parse_rollout_stage_option("region=eu").value(), {}});
+  for (const std::size_t i : {0U, 1U}) fleet.edges[i].seen.is_absent = fleet.edges[i].is_silent = true;
+  fleet.begin();
+  EXPECT_EQ(fleet.pass(2 * fleet.plan.apply_timeout_ms).kind, Kind::kHalt);
+}
+
 }  // namespace
 }  // namespace meridian::control

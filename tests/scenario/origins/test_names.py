@@ -13,7 +13,7 @@ from conftest import until
 from edge_client import Client
 from edge_fixtures import *  # noqa: F401,F403  (fixtures)
 from name_server import NameServer
-from scripted_origin import Say
+from scripted_origin import Say, ScriptedOrigin
 
 
 @pytest.fixture
@@ -117,3 +117,35 @@ def test_the_servers_of_a_service(scripted, edge):
             assert origins[0].asked_for("/1")[0]["Host"] == "app.test"
             names.names[service] = [(1, 0, ports[1], "host.test")]
             until(lambda: served.get(f"/{time.monotonic()}").body == b"1")
+
+
+@pytest.mark.parametrize("end", [ScriptedOrigin.shut_down, ScriptedOrigin.drop_packets])
+@pytest.mark.parametrize("is_pooled", [False, True])
+@pytest.mark.parametrize("is_service", [False, True])
+def test_no_request_fails_when_the_app_gets_a_new_address(app, edge, end, is_pooled, is_service):
+    port = app.address[1]
+    names = {"app.test": ["127.0.0.2"], "_http._tcp.app.test": [(1, 1, port, "app.test")]}
+    with contextlib.closing(NameServer(names, ttl_s=600)) as server, contextlib.closing(ScriptedOrigin(("127.0.0.2", port))) as old:
+        old.say("*", Say(body="old", fields={} if is_pooled else {"Connection": "close"}))
+        app.say("*", Say(body="new"))
+        url = "http://_http._tcp.app.test" if is_service else f"http://app.test:{port}"
+        served = edge(types.SimpleNamespace(url=url), top=f"resolver: {{ nameserver: 127.0.0.1:{server.port} }}")
+        assert served.get("/1").body == b"old"
+        server.names["app.test"] = ["127.0.0.1"]
+        end(old)
+        assert served.get("/2").body == b"new"
+
+
+def test_a_hung_app_keeps_its_request_until_the_timeout_and_then_loses_its_name(app, edge):
+    def hang(connection, _):
+        server.names["app.test"] = ["127.0.0.1"]
+        return connection.recv(1)
+
+    port = app.address[1]
+    with contextlib.closing(NameServer({"app.test": ["127.0.0.2"]}, ttl_s=600)) as server, contextlib.closing(ScriptedOrigin(("127.0.0.2", port))) as old:
+        old.say("*", hang)
+        app.say("*", Say(body="new"))
+        served = edge(types.SimpleNamespace(url=f"http://app.test:{port}"), site="upstream: { first_byte_timeout: 2s }",
+                      top=f"resolver: {{ nameserver: 127.0.0.1:{server.port} }}")
+        assert served.get("/1").status == 504
+        until(lambda: served.get("/2").body == b"new")

@@ -180,3 +180,10 @@ def test_bad_input_is_rejected_with_its_cause(export, tmp_path):
     ]:
         assert error in export(fleet, *options, status=1).stderr
     assert (tmp_path / "example.test.yaml").read_text() == "www: mine\n" and not (tmp_path / "out").exists()
+
+
+@pytest.mark.parametrize("count, warns", [(1, False), (200, True)])
+def test_more_records_than_the_default_quota_cause_a_warning(export, count, warns):
+    hosts = ", ".join(f"h{number}.example.test" for number in range(count))
+    ran = export(FLEET.replace("shop.other.test", hosts), "route53", "--to", "out")
+    assert ("default quota of 10000" in ran.stderr) == warns

@@ -305,5 +305,24 @@ TEST_F(ResolverTest, WhatIsNoNameIsRefused) {
   }
 }
 
+TEST_F(ResolverTest, RequeryIgnoresTheTtlOncePerIntervalAndDelaysNobody) {
+  server_.set("a.test", DnsServer::kA, {{"192.0.2.1"}});
+  std::string answer = resolve("a.test");
+  const auto requery = [&] {
+    return resolver_->resolve_again("a.test", 80, [&](const auto& found) { answer = text_of(found); });
+  };
+  server_.set("a.test", DnsServer::kA, {{"192.0.2.2"}});
+  const auto running = requery();
+  EXPECT_EQ(ask("a.test")->text(), "192.0.2.1:80");
+  EXPECT_TRUE(drive(*loop_, [&] { return answer == "192.0.2.2:80"; }));
+
+  server_.set("a.test", DnsServer::kA, {{"192.0.2.3"}});
+  EXPECT_EQ(requery(), nullptr);
+  pass_ms(Resolver::kRequeryMs);
+  EXPECT_NE(requery(), nullptr);
+  EXPECT_TRUE(drive(*loop_, [&] { return ask("a.test")->text() == "192.0.2.3:80"; }));
+  EXPECT_EQ(server_.questions("a.test", DnsServer::kA), 3);
+}
+
 }  // namespace
 }  // namespace meridian::test

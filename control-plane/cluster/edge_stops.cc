@@ -1,0 +1,35 @@
+#include "control-plane/cluster/edge_stops.h"
+
+#include <utility>
+
+#include "lib/wire/parameters.h"
+
+namespace meridian::control {
+
+bool is_edge_stopped(const EdgeRecord& edge, const EdgeReports& reports) {
+  const auto label = edge.labels.find(kStoppedEdgeLabel);
+  if (label == edge.labels.end()) return false;
+  const EdgeReports::EdgeStatus* const status = reports.find(edge.name);
+  return status == nullptr ||
+         std::cmp_less_equal(status->report.started_ms, wire::parse_number(label->second).value_or(0));
+}
+
+std::string make_edge_returned_payload(EdgeRecord edge) {
+  edge.labels.erase(std::string(kStoppedEdgeLabel));
+  return make_edge_change_payload(edge);
+}
+
+std::optional<std::string> plan_edge_stop(const ClusterState& state, EdgeRecord edge, std::uint64_t after,
+                                          std::uint64_t started_ms) {
+  const std::string process = std::to_string(started_ms);
+  if (std::exchange(edge.labels[std::string(kStoppedEdgeLabel)], process) == process) return "";
+  if (state.era() + edge.seq > after || edge.labels.size() > kMaxEdgeLabels) return std::nullopt;
+  return make_edge_change_payload(edge);
+}
+
+std::string plan_edge_return(const ClusterState& state, const EdgeRecord& edge, std::uint64_t after) {
+  if (state.era() + edge.seq > after && !edge.labels.contains(kStoppedEdgeLabel)) return "";
+  return make_edge_returned_payload(edge);
+}
+
+}  // namespace meridian::control

@@ -1,0 +1,110 @@
+#include "edge/control/stop_notifier.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "lib/wire/parameters.h"
+
+namespace meridian::edge {
+namespace {
+
+constexpr const char* kStoppedRoute = "/v1/edges/self/stopped";
+// The notice delays a restart, during which the edge's ports are closed.
+constexpr std::int64_t kStopNoticeTimeoutMs = 2000;
+constexpr std::int64_t kReturnPauseMs = 250;
+// Stands for the position in an unreadable file. It is beyond every log.
+constexpr std::uint64_t kUnknownStopPosition = std::uint64_t{1} << 53U;
+
+}  // namespace
+
+StopNotifier::StopNotifier(Dependencies deps)
+    : deps_(std::move(deps)),
+      path_(deps_.folder + "/stopped"),
+      stopped_at_(read_saved_stop()),
+      pause_(deps_.loop, [this] { on_events_applied(); }) {
+  if (stopped_at_) deps_.state.set_listed_as_stopped(true);
+}
+
+std::uint64_t StopNotifier::log_position() const {
+  const EventLogCursor& cursor = deps_.state.log_cursor();
+  return cursor.to_global_seq(cursor.position().seq);
+}
+
+std::optional<std::uint64_t> StopNotifier::read_saved_stop() const {
+  const auto file = deps_.disk.open(path_, {});
+  if (!file) return kUnknownStopPosition;
+  std::array<char, 32> text{};
+  const ssd::ReadResult read = (*file)->read(0, text.data(), text.size());
+  if (read.error != 0) return kUnknownStopPosition;
+  if (read.bytes == 0) return std::nullopt;
+  return wire::parse_number({text.data(), read.bytes}).value_or(kUnknownStopPosition);
+}
+
+bool StopNotifier::save_stop(std::optional<std::uint64_t> position) const {
+  const std::string text = position ? std::to_string(*position) : "";
+  const auto file = deps_.disk.open(path_ + ".new", {.truncate = true});
+  return file && (text.empty() || (*file)->write(0, text.data(), text.size()) == 0) && (*file)->sync() == 0 &&
+         deps_.disk.rename(path_ + ".new", path_) == 0;
+}
+
+void StopNotifier::send_to_all_nodes(const http::ClientRequest& request,
+                                     const http::HttpClient::Done& on_response) {
+  requests_.clear();
+  unanswered_ = deps_.nodes;
+  for (std::size_t node = 0; node < deps_.nodes; ++node)
+    requests_.push_back(deps_.send(node, request, on_response));
+}
+
+void StopNotifier::announce_stop(std::int64_t started_ms, std::function<void()> done) {
+  is_stopping_ = true;
+  const std::uint64_t position = log_position();
+  http::ClientRequest request;
+  request.method = "POST";
+  request.target = kStoppedRoute;
+  request.timeout_ms = kStopNoticeTimeoutMs;
+  if (save_stop(std::max(position, stopped_at_.value_or(0))))
+    request.target += "?after=" + std::to_string(position) + "&started_ms=" + std::to_string(started_ms);
+  send_to_all_nodes(request, [this, position, done = std::move(done)](const Response& response) {
+    const bool may_be_recorded = response ? response->status != 204 : !response.error().retryable;
+    if (may_be_recorded) stopped_at_ = position;
+    if (--unanswered_ > 0) return;
+    // If no node has recorded the stop, purges wait for this edge, so the next process may trust its cache.
+    if (!stopped_at_) save_stop(std::nullopt);
+    done();
+  });
+}
+
+void StopNotifier::on_events_applied() {
+  if (!stopped_at_ || is_stopping_ || !deps_.is_stream_up()) return;
+  if (!returned_at_) return announce_return();
+  // A crash must not lose purges whose receipts were complete without this edge.
+  const EventLogCursor& cursor = deps_.state.log_cursor();
+  if (cursor.to_global_seq(deps_.state.durable_position().seq) >= *returned_at_ && save_stop(std::nullopt))
+    stopped_at_.reset();
+  if (log_position() < *returned_at_ || !deps_.state.is_listed_as_stopped()) return;
+  deps_.state.set_listed_as_stopped(false);
+  deps_.on_returned();
+}
+
+void StopNotifier::announce_return() {
+  if (unanswered_ > 0 || pause_.is_armed()) return;
+  older_nodes_ = 0;
+  http::ClientRequest request;
+  request.method = "DELETE";
+  request.target = std::string(kStoppedRoute) + "?after=" + std::to_string(stopped_at_.value_or(0));
+  send_to_all_nodes(request, [this](const Response& response) { on_return_response(response); });
+}
+
+void StopNotifier::on_return_response(const Response& response) {
+  if (--unanswered_ == 0) pause_.arm(kReturnPauseMs);
+  if (!response || returned_at_) return;
+  const Result<wire::Json> json = wire::Json::parse(response->body);
+  if (const wire::Json* const position = response->status == 200 && json ? json->find("position") : nullptr)
+    returned_at_ = position->number();
+  if ((response->status == 404 || response->status == 405) && ++older_nodes_ == deps_.nodes)
+    returned_at_ = log_position();
+  on_events_applied();
+}
+
+}  // namespace meridian::edge

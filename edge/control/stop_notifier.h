@@ -1,0 +1,66 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "edge/control/control_state.h"
+#include "edge/tiers/ssd/disk.h"
+#include "lib/http/endpoints/client.h"
+
+namespace meridian::edge {
+
+// Announces this edge's clean stop and its return to the control plane (docs/internals/purge-index.md).
+// Purges do not wait for a stopped edge. The stop is therefore saved to disk first, and the next process
+// revalidates every cached response until it has applied the log up to its return. Used on one event loop;
+// blocks on disk I/O.
+class StopNotifier {
+ public:
+  struct Dependencies {
+    EventLoop& loop;
+    ssd::Disk& disk;
+    ControlState& state;
+    std::string folder;
+    std::size_t nodes = 0;
+    std::function<std::unique_ptr<AsyncOperation>(std::size_t node, http::ClientRequest,
+                                                  http::HttpClient::Done)>
+        send;
+    std::function<bool()> is_stream_up;
+    std::function<void()> on_returned;
+  };
+  // Reads the saved stop, so create the notifier before the first request is served.
+  explicit StopNotifier(Dependencies deps);
+
+  // Advances the return. Call after the event stream has delivered anything.
+  void on_events_applied();
+  // Call after the last request. `started_ms` is the process's start time, as in its reports. Calls `done`
+  // once every node has answered or timed out.
+  void announce_stop(std::int64_t started_ms, std::function<void()> done);
+
+ private:
+  using Response = Result<http::ClientResponse>;
+  std::uint64_t log_position() const;
+  std::optional<std::uint64_t> read_saved_stop() const;
+  // Returns true if the position is on disk. nullopt erases it.
+  bool save_stop(std::optional<std::uint64_t> position) const;
+  void send_to_all_nodes(const http::ClientRequest& request, const http::HttpClient::Done& on_response);
+  void announce_return();
+  void on_return_response(const Response& response);
+
+  const Dependencies deps_;
+  const std::string path_;
+  // These log positions include the era. The first is set while the log may list this edge as stopped.
+  std::optional<std::uint64_t> stopped_at_;
+  std::optional<std::uint64_t> returned_at_;
+  bool is_stopping_ = false;
+  std::vector<std::unique_ptr<AsyncOperation>> requests_;
+  std::size_t unanswered_ = 0;
+  std::size_t older_nodes_ = 0;  // nodes whose release records no stops
+  Timer pause_;
+};
+
+}  // namespace meridian::edge

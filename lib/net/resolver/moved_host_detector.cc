@@ -1,0 +1,122 @@
+#include "lib/net/resolver/moved_host_detector.h"
+
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <utility>
+
+#include "lib/net/socket/tcp_path.h"
+
+namespace meridian {
+
+class MovedHostDetector::WatchedStream final : public Stream {
+ public:
+  WatchedStream(MovedHostDetector& detector, std::unique_ptr<Stream> stream, std::string host,
+                std::uint16_t port)
+      : loop_(detector.loop_),
+        detector_(detector.weak_from_this()),
+        stream_(std::move(stream)),
+        host_(std::move(host)),
+        port_(port),
+        heard_ms_(loop_.now_ms()),
+        timer_(loop_, [this] { check_peer(); }) {}
+  // A hung server still acknowledges data and accepts connections, so only its clients' timeouts reveal it.
+  ~WatchedStream() override {
+    if (const auto detector = detector_.lock(); detector && is_overdue_) detector->refresh(host_, port_);
+  }
+
+  IoResult read(char* to, std::size_t size) override {
+    if (has_failed_) return kReset;
+    const IoResult result = stream_->read(to, size);
+    if (result.kind != IoResult::Kind::kOk) return result;
+    heard_ms_ = loop_.now_ms();
+    is_overdue_ = is_unlisted_ = false;
+    timer_.cancel();
+    lookup_.reset();
+    return result;
+  }
+  IoResult write(const iovec* parts, int count) override {
+    before_direct_write();
+    return has_failed_ ? kReset : stream_->write(parts, count);
+  }
+  void before_direct_write() override {
+    if (timer_.is_armed() || has_failed_) return;
+    if (is_address_vacated()) return reset_connection();
+    timer_.arm(kCheckMs);
+  }
+  bool is_unfit_for_reuse() const override { return is_address_vacated() || stream_->is_unfit_for_reuse(); }
+
+  void set_handler(StreamHandler* handler) override { stream_->set_handler(handler); }
+  void set_interest(bool readable, bool writable) override { stream_->set_interest(readable, writable); }
+  void shutdown_write() override { stream_->shutdown_write(); }
+  void reset_on_close() override { stream_->reset_on_close(); }
+  const TlsInfo* tls_info() const override { return stream_->tls_info(); }
+  const SocketAddress& peer_address() const override { return stream_->peer_address(); }
+  const SocketAddress& local_address() const override { return stream_->local_address(); }
+  std::size_t unacked_bytes() const override { return stream_->unacked_bytes(); }
+  int fd() const override { return stream_->fd(); }
+  std::string_view error_detail() const override { return stream_->error_detail(); }
+
+ private:
+  static constexpr IoResult kReset{IoResult::Kind::kError, 0, ECONNRESET};
+
+  bool is_address_vacated() const {
+    const auto detector = detector_.lock();
+    return detector && std::any_of(detector->vacated_.begin(), detector->vacated_.end(),
+                                   [this](const VacatedAddress& each) {
+                                     return each.noticed_ms > heard_ms_ && each.address == peer_address();
+                                   });
+  }
+
+  void check_peer() {
+    is_overdue_ = true;
+    const bool was_unlisted = std::exchange(is_unlisted_, false);
+    const auto detector = detector_.lock();
+    if (!detector || unacked_bytes() == 0) return;
+    timer_.arm(kCheckMs);
+    if (!is_tcp_peer_silent(fd())) return;
+    if (was_unlisted) {
+      std::vector<VacatedAddress>& vacated = detector->vacated_;
+      if (vacated.size() == kMaxVacated) vacated.erase(vacated.begin());
+      vacated.push_back({peer_address(), loop_.now_ms()});
+      return reset_connection();
+    }
+    lookup_ = detector->resolver_.resolve_again(
+        host_, port_, [this](const Result<std::vector<SocketAddress>>& found) {
+          is_unlisted_ = found && std::find(found->begin(), found->end(), peer_address()) == found->end();
+        });
+  }
+
+  // The shutdown wakes the handler. The reset discards the queued request, which must not arrive later.
+  void reset_connection() {
+    has_failed_ = true;
+    is_overdue_ = false;
+    timer_.cancel();
+    reset_on_close();
+    ::shutdown(fd(), SHUT_RDWR);
+  }
+
+  EventLoop& loop_;
+  const std::weak_ptr<MovedHostDetector> detector_;
+  const std::unique_ptr<Stream> stream_;
+  const std::string host_;
+  const std::uint16_t port_;
+  std::int64_t heard_ms_;
+  bool is_overdue_ = false;   // a write has had no reply for kCheckMs
+  bool is_unlisted_ = false;  // the lookup of the last check did not return the peer's address
+  bool has_failed_ = false;
+  std::unique_ptr<AsyncOperation> lookup_;
+  Timer timer_;
+};
+
+std::unique_ptr<Stream> MovedHostDetector::watch(std::unique_ptr<Stream> stream, std::string host,
+                                                 std::uint16_t port) {
+  return std::make_unique<WatchedStream>(*this, std::move(stream), std::move(host), port);
+}
+
+void MovedHostDetector::refresh(const std::string& host, std::uint16_t port) {
+  refresh_ = resolver_.resolve_again(host, port, [](const Result<std::vector<SocketAddress>>&) {});
+}
+
+}  // namespace meridian

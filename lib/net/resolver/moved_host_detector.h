@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "lib/net/socket/connect.h"
+
+namespace meridian {
+
+// Ends the open connections to a host that has moved. A machine that vanishes closes nothing, so a request on
+// a pooled connection would wait for its whole timeout.
+//
+// If a peer acknowledges no data, its name is looked up again. If the address is no longer in the answer and
+// stays silent, the connection fails as if the peer had reset it. The other connections to that address fail
+// at their next use. A slow server keeps its connections, whatever DNS says.
+//
+// Owned by the resolver, and used on its event loop. Streams may outlive the resolver.
+class MovedHostDetector : public std::enable_shared_from_this<MovedHostDetector> {
+ public:
+  static constexpr std::int64_t kCheckMs = 500;
+
+  MovedHostDetector(EventLoop& loop, Resolver& resolver) : loop_(loop), resolver_(resolver) {}
+
+  // Returns a stream that forwards to `stream`, whose peer is an address of `host` and `port`.
+  std::unique_ptr<Stream> watch(std::unique_ptr<Stream> stream, std::string host, std::uint16_t port);
+  // Looks the host up again, for the benefit of later connections.
+  void refresh(const std::string& host, std::uint16_t port);
+
+ private:
+  class WatchedStream;
+  struct VacatedAddress {
+    SocketAddress address;
+    std::int64_t noticed_ms = 0;
+  };
+  static constexpr std::size_t kMaxVacated = 16;
+
+  EventLoop& loop_;
+  Resolver& resolver_;
+  std::vector<VacatedAddress> vacated_;  // oldest first
+  // The last lookup of refresh(). A service's targets are looked up only while its operation exists.
+  std::unique_ptr<AsyncOperation> refresh_;
+};
+
+}  // namespace meridian
