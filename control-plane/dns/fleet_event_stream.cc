@@ -93,10 +93,9 @@ void FleetEventStream::connect() {
   http::ClientRequest request;
   request.target = "/v1/stream";
   // With the position, a node that lags sends no older snapshot, and one that has lost entries says so.
-  if (seq_ != 0)
-    request.target += "?after=" + std::to_string(seq_) + "&snapshot=true&" +
-                      std::string(recovery::kMarkParameter) + "=" + serialize(history_mark());
+  if (seq_ != 0) request.target += "?after=" + std::to_string(seq_) + "&snapshot=true";
   request.fields = fields_;
+  http::append_field(request.fields, recovery::kMarkField, serialize(history_mark()));
   request.timeout_ms = config_.timeout_ms;
   request.idle_timeout_ms = config_.silence_ms;
   lines_ = std::make_unique<wire::EventStreamParser>();

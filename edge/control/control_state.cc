@@ -33,9 +33,6 @@ std::string ControlState::event_stream_query_string(bool wants_snapshot) const {
   std::string query = "?after=" + std::to_string(at.seq) + "&chain=" + wire::format_chain_checksum(at.chain) +
                       "&epoch=" + std::to_string(leader_epoch()) +
                       "&era=" + std::to_string(log_cursor_.log_era());
-  if (const recovery::HistoryMark mark = history_mark();
-      mark.config_version > 0 || retained_.report() != nullptr)
-    query.append("&").append(recovery::kMarkParameter).append("=").append(serialize(mark));
   if (wants_snapshot || may_lack_purges_) query += "&snapshot=true";
   return query;
 }

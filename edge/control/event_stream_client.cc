@@ -50,6 +50,7 @@ void EventStreamClient::connect() {
   const std::string query = state_.event_stream_query_string(std::exchange(wants_snapshot_, false));
   request.target = "/v1/stream" + query;
   request.fields = servers_.request_headers();
+  http::append_field(request.fields, recovery::kMarkField, serialize(state_.history_mark()));
   request.timeout_ms = options_.timeout_ms;
   request.idle_timeout_ms = options_.silence_ms;
   lines_ = std::make_unique<wire::EventStreamParser>();

@@ -34,9 +34,8 @@ Result<std::unique_ptr<SecretStreamClient>> SecretStreamClient::start(Dependenci
 void SecretStreamClient::open_stream() {
   http::ClientRequest request;
   request.target = wire::kSecretStreamPath;
-  if (mark_)
-    request.target.append("?").append(recovery::kMarkParameter).append("=").append(serialize(*mark_));
   request.fields = servers_->request_headers();
+  if (mark_) http::append_field(request.fields, recovery::kMarkField, serialize(*mark_));
   request.timeout_ms = deps_.link.timeout_ms;
   request.idle_timeout_ms = deps_.link.silence_ms;
   partial_line_.clear();

@@ -15,8 +15,8 @@ namespace meridian::recovery {
 // The messages by which a follower (an edge or a name server) and a control node settle entries that the log
 // has lost. See docs/internals/control-log.md.
 
-// The query parameter of a stream request that carries the follower's HistoryMark.
-inline constexpr std::string_view kMarkParameter = "known";
+// The header of a stream request that carries the follower's HistoryMark.
+inline constexpr std::string_view kMarkField = "Meridian-Known";
 // The response header by which a node says that its log lacks that mark.
 inline constexpr std::string_view kLostField = "Meridian-Lost-Entries";
 inline constexpr std::string_view kReportPath = "/v1/recovery/report";

@@ -45,8 +45,9 @@ void SecretStreams::open_stream(const ApiRequest& request, const SecretCipher& c
   if (!request.edge) return request.respond(problem_response(403, "forbidden", "Only edges get secrets."));
   if (!log_.is_up_to_date())
     return request.respond(problem_response(503, "unavailable", "This node's log is not current."));
+  std::string scratch;
   const auto mark = recovery::parse_history_mark(
-      parse_query_param(request.query, recovery::kMarkParameter).value.value_or(""));
+      request.call->request().fields.combined_value(recovery::kMarkField, scratch));
   if (mark && history_.has_lost_secrets(*mark, *log_.state())) {
     ApiResponse refusal = problem_response(409, "log-restored", "The edge has newer secrets than the log.");
     http::append_field(refusal.fields, recovery::kLostField, "?1");

@@ -145,8 +145,9 @@ void LogRoutes::subscribe_to_event_stream(const ApiRequest& request,
                                         subscribe_to_event_stream(request, from, true);
                                     });
   }
+  std::string scratch;
   const auto mark = recovery::parse_history_mark(
-      parse_query_param(request.query, recovery::kMarkParameter).value.value_or(""));
+      request.call->request().fields.combined_value(recovery::kMarkField, scratch));
   if (from && mark && parts_.streams.history().has_lost_events(*mark, state)) {
     std::string field;
     http::append_field(field, recovery::kLostField, "?1");

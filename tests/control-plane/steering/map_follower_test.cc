@@ -13,7 +13,7 @@ class MapFollowerTest : public testing::Test {
   MapFollowerTest() {
     here_.now_ms = 1'000'000'000;
     here_.ttl_ms = 2000;
-    here_.regions = {region_near("eu", "DE"), region_near("jp", "JP")};
+    here_.regions = {region_near("eu", "DE-west"), region_near("jp", "JP-kanto")};
     here_.classes = {{{}, demand_of_people(100)}};
     at_leader_ = here_;
     run(1);
@@ -27,7 +27,7 @@ class MapFollowerTest : public testing::Test {
       leaders_ = compute_next_steering_map(leaders_, at_leader_);
       map_ = follower_.next_map(map_, leaders_, here_, eu_here().draining != eu_at_leader().draining);
       int& share = shares.emplace_back();
-      for (const RegionTrafficShare& each : map_.region_shares(0, area("DE")))
+      for (const RegionTrafficShare& each : map_.region_shares(0, area("DE-west")))
         share += each.region == 0 ? each.parts : 0;
     }
     return shares;
