@@ -67,7 +67,9 @@ TEST_F(MapFollowerTest, OutageThatOnlyLeaderSawMovesNobody) {
   eu_at_leader().health = RegionHealthState::kDead;
   EXPECT_EQ(run(5), std::vector(5, 100));
   eu_at_leader().health = RegionHealthState::kUp;
-  EXPECT_EQ(run(30), std::vector(30, 100));
+  // Clients that gain little never return in the leader's map, so the name server waits 12 TTLs after the
+  // ramp.
+  EXPECT_EQ(run(50), std::vector(50, 100));
 }
 
 TEST_F(MapFollowerTest, LeaderThatReturnsAtAnyTimeDoesNotRestartRamp) {
