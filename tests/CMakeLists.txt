@@ -106,6 +106,7 @@ add_executable(faults_test ${faults_sources} sim/etcd.cc sim/world.cc)
 target_link_libraries(faults_test PRIVATE meridian_control meridian_name_server GTest::gtest)
 target_compile_options(faults_test PRIVATE ${cold_options})
 meridian_use_precompiled(faults_test cold_headers)
+add_test(NAME faults_test COMMAND faults_test)
 
 list(FILTER unassigned_tests EXCLUDE REGEX "^sim/(traffic/)?[^/]+$|^health/faults/|/node_modules/")
 if(unassigned_tests)

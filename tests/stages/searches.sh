@@ -19,11 +19,11 @@ stress() {
 # simulation SCHEDULES
 simulation() {
   local name report status failure=0
-  if ! build_targets release sim_test traffic_test; then
+  if ! build_targets release sim_test traffic_test faults_test; then
     failed "simulation" 1
     return 1
   fi
-  for name in sim_test traffic_test; do
+  for name in sim_test traffic_test faults_test; do
     report=$PWD/$logs/$name.json
     MERIDIAN_SIM_SCHEDULES=$1 "build/release/bin/$name" --gtest_output="json:$report"
     status=$?

@@ -42,6 +42,9 @@ soak_fuzz() {
 simulate_fleets() { build/release/bin/sim_test --from $(($1 * 500)) --schedules 500; }
 soak_simulation() { built release sim_test && check "simulation" search "$((500 * jobs)) schedules" "$search_s" on_each_core simulate_fleets; }
 
+simulate_faults() { build/release/bin/faults_test --from $(($1 * 500)) --schedules 500; }
+soak_faults() { built release faults_test && check "faults" search "$((500 * jobs)) schedules" "$search_s" on_each_core simulate_faults; }
+
 # A seed gives hundreds of responses, so the seeds of the cores do not overlap.
 simulate_traffic() { build/release/bin/traffic_test --from $(($1 * responses / 100)) --responses $(((responses + jobs - 1) / jobs)); }
 soak_traffic() {
@@ -81,7 +84,7 @@ soak_asan_scenarios() {
   stage "asan-ubsan: conformance" scenarios asan-ubsan conformance -m "not bulk" -k "$http2_conformance"
 }
 
-soak_mutations() { built release {sim,traffic,health}_test && limit_s=3600 stage "mutations" counted mutations tests/sim/mutate; }
+soak_mutations() { built release {sim,traffic,health,faults}_test && limit_s=3600 stage "mutations" counted mutations tests/sim/mutate; }
 
 soak_containers() { built release "${fleet_programs[@]}" && stage "containers" counted containers tests/containers/run; }
 
