@@ -6,6 +6,7 @@
 #include "control-plane/dns/saved_state.h"
 #include "lib/base/bounded_file.h"
 #include "lib/base/version.h"
+#include "lib/probe/probe_answer.h"
 
 namespace meridian::name_server {
 
@@ -104,6 +105,8 @@ void NeighbourDiscovery::send_registration(ControlNode& node) {
   request.fields = fields_;
   request.body =
       probe::serialize_observer_registration(group_.secret.empty() ? std::uint16_t{0} : group_.self.port());
+  // A path that drops full packets carries neither votes nor verdicts, and must not count as reachable.
+  request.body.append(probe::kFullPacketBytes, ' ');
   node.request =
       node.client->send(std::move(request), [this, &node](const Result<http::ClientResponse>& response) {
         on_registration_response(node, response);

@@ -154,11 +154,14 @@ std::optional<std::string> ConnectivityMonitor::infer_location(const Regions& re
     if (nearby.size() == 1) return nearby.front()->region;
   }
   const auto remote = static_cast<std::size_t>(std::ranges::count_if(regions, is_remote_region));
-  if (remote == 0 || remote + 1 < regions.size()) return std::nullopt;
-  if (remote == regions.size()) return "";
-  const health::RegionProbeResults& nearest = *std::ranges::find_if_not(regions, is_remote_region);
-  return min_probe_ms(nearest).value_or(INT64_MAX) <= kMaxLocalProbeMs ? std::optional(nearest.region)
-                                                                       : std::nullopt;
+  // A region that has never answered says nothing about distances.
+  const auto is_near = [](const health::RegionProbeResults& each) {
+    return min_probe_ms(each) && !is_remote_region(each);
+  };
+  if (remote == 0 || std::ranges::count_if(regions, is_near) > 1) return std::nullopt;
+  const auto nearest = std::ranges::find_if(regions, is_near);
+  if (nearest == regions.end()) return "";
+  return min_probe_ms(*nearest) <= kMaxLocalProbeMs ? std::optional(nearest->region) : std::nullopt;
 }
 
 wire::ByFamily<Connectivity> ConnectivityMonitor::assess_connectivity(const Regions& regions) const {
