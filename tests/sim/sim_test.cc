@@ -121,7 +121,8 @@ TEST(Simulation, SchedulesDoWhatTheyAreFor) {
 TEST(Mutations, AllStillApply) {
   const std::filesystem::path root = meridian::test::source_dir();
   std::size_t count = 0;
-  for (const char* const folder : {"tests/sim/mutations", "tests/health/mutations"}) {
+  for (const char* const folder :
+       {"tests/sim/mutations", "tests/health/mutations", "tests/health/faults/mutations"}) {
     for (const auto& file : std::filesystem::directory_iterator(root / folder)) {
       const std::string command = "patch -p1 --fuzz=0 --dry-run --force --silent -d '" + root.string() +
                                   "' -i '" + file.path().string() + "' >/dev/null";

@@ -6,6 +6,7 @@
 #include "control-plane/leader/health_controller.h"
 #include "control-plane/leader/steering_map_controller.h"
 #include "control-plane/observer_routes.h"
+#include "lib/base/check.h"
 #include "tests/health/faults/programs/fleet_document.h"
 #include "tests/health/faults/programs/program.h"
 
@@ -38,7 +39,10 @@ class ControlNode final : public Program {
     log_.start();
     leadership_.start();
   }
-  ~ControlNode() override { environment_.report_receivers[host_] = nullptr; }
+  ~ControlNode() override {
+    CHECK(!log_.has_fatal_error());
+    environment_.report_receivers[host_] = nullptr;
+  }
 
   void on_faults_changed() override { store_.set_cut_off(!network_.truth().has_quorum(host_)); }
 

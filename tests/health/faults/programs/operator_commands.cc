@@ -1,6 +1,7 @@
 #include "tests/health/faults/programs/operator_commands.h"
 
 #include "control-plane/log/cluster_state.h"
+#include "lib/base/check.h"
 #include "lib/base/digest.h"
 #include "lib/wire/fleet_config.h"
 #include "tests/health/faults/programs/fleet_document.h"
@@ -60,8 +61,11 @@ void join_edge(Environment& environment, HostId edge) {
 
 void restore_backup(Environment& environment, const sim::Etcd::Contents& backup) {
   environment.etcd.put_back(backup);
-  append_entry(environment, "era",
-               control::ClusterState::make_new_log_generation_payload(0, 0, backup.head.seq));
+  control::ClusterState state;
+  for (const control::LogEntry& entry : backup.entries) CHECK(!state.apply(entry));
+  append_entry(
+      environment, "era",
+      control::ClusterState::make_new_log_generation_payload(state.era(), state.era(), backup.head.seq));
 }
 
 }  // namespace meridian::faults
