@@ -3,14 +3,11 @@
 #include <unistd.h>
 
 #include <cstdlib>
-#include <filesystem>
-#include <fstream>
 #include <iostream>
 
 #include "lib/base/logger.h"
 #include "tests/health/faults/simulation.h"
 #include "tests/lib/base/rounds.h"
-#include "tests/lib/base/source_dir.h"
 
 namespace meridian::faults {
 namespace {
@@ -20,27 +17,17 @@ struct SearchOptions {
   bool prints_trace = false, stops_at_first = false;
 };
 
-// Returns the seeds of CI's share that show a known defect of the product.
-std::set<std::uint64_t> open_seeds() {
-  std::ifstream file(std::filesystem::path(test::source_dir()) / "tests/health/faults/open_seeds.txt");
-  std::set<std::uint64_t> seeds;
-  for (std::string line; std::getline(file, line);) seeds.insert(std::strtoull(line.c_str(), nullptr, 10));
-  return seeds;
-}
-
-// Prints a summary, and returns the seeds with a violation.
-std::set<std::uint64_t> search(const SearchOptions& options) {
+// Prints a summary, and returns the number of schedules with a violation.
+std::uint64_t search(const SearchOptions& options) {
   std::map<std::string, std::vector<std::string>> violations;
   std::map<Exemption, std::uint64_t> exempted;
-  std::set<std::uint64_t> violating;
-  std::uint64_t count = 0, failovers = 0, reports = 0;
-  for (; count < options.schedules && !(options.stops_at_first && !violating.empty()); ++count) {
+  std::uint64_t count = 0, violating = 0, failovers = 0, reports = 0;
+  for (; count < options.schedules && !(options.stops_at_first && violating > 0); ++count) {
     const std::uint64_t seed = options.from + count;
-    if (options.stops_at_first && open_seeds().contains(seed)) continue;
     const Schedule schedule = draw_schedule(seed);
     if (options.prints_trace) std::cout << schedule.describe() << "\n";
     const Outcome outcome = simulate(schedule, seed, options.prints_trace);
-    if (!outcome.violations.empty()) violating.insert(seed);
+    violating += outcome.violations.empty() ? 0 : 1;
     failovers += outcome.required_failover ? 1 : 0;
     reports += outcome.required_report ? 1 : 0;
     for (const Exemption exemption : outcome.exemptions) ++exempted[exemption];
@@ -57,13 +44,12 @@ std::set<std::uint64_t> search(const SearchOptions& options) {
     std::cout << "exempt as " << text.name << ": " << schedules << " (" << text.reason << ")\n";
   }
   std::cout << count << " schedules, " << failovers << " required a failover, " << reports
-            << " the report of a doubt, " << violating.size() << " with a violation\n";
+            << " the report of a doubt, " << violating << " with a violation\n";
   return violating;
 }
 
-TEST(GeneratedFaults, SeededSchedulesShowNoNewViolation) {
-  for (const std::uint64_t seed : search({.schedules = test::rounds(150)}))
-    EXPECT_TRUE(open_seeds().contains(seed)) << "replay: faults_test --seed " << seed;
+TEST(GeneratedFaults, ClientsAreServedInAllSeededSchedules) {
+  EXPECT_EQ(search({.schedules = test::rounds(150)}), 0U);
 }
 
 }  // namespace
@@ -95,5 +81,5 @@ int main(int argc, char** argv) {
       return 2;
     }
   }
-  return meridian::faults::search(options).empty() ? 0 : 1;
+  return meridian::faults::search(options) == 0 ? 0 : 1;
 }
