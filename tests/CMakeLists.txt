@@ -105,6 +105,7 @@ file(GLOB_RECURSE faults_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/h
 add_executable(faults_test ${faults_sources} sim/etcd.cc sim/world.cc)
 target_link_libraries(faults_test PRIVATE meridian_control meridian_name_server GTest::gtest)
 target_compile_options(faults_test PRIVATE ${cold_options})
+target_link_options(faults_test PRIVATE LINKER:--defsym=gethostname=fixed_host_name)
 meridian_use_precompiled(faults_test cold_headers)
 add_test(NAME faults_test COMMAND faults_test)
 

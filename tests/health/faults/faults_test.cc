@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <cstdio>
 #include <cstdlib>
 #include <iostream>
 
@@ -54,6 +55,13 @@ TEST(GeneratedFaults, ClientsAreServedInAllSeededSchedules) {
 
 }  // namespace
 }  // namespace meridian::faults
+
+// Name servers put the host name into their messages, whose sizes matter to faults. A fixed name lets a seed
+// replay on any machine. The linker uses this function for gethostname().
+extern "C" int fixed_host_name(char* name, std::size_t len) noexcept {
+  std::snprintf(name, len, "vm");
+  return 0;
+}
 
 int main(int argc, char** argv) {
   // Loading the system's CAs and syncing files to a disk would take longer than the simulation.
