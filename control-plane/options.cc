@@ -121,9 +121,7 @@ void add_options(CLI::App& app, Flags& flags) {
       "put this backup file in the place of the log of this node, which must be stopped, and exit");
   app.add_flag("--new-admin", flags.wants_admin,
                "have this node write a new administrator's token to DATA/admin.token, unless that one is "
-               "valid, and exit")
-      ->excludes(init)
-      ->excludes("--check");
+               "valid, and exit");
   config::add_log_options(app, flags.log);
   app.set_version_flag("--version", format_version_line("meridian-control"));
 }
@@ -135,6 +133,8 @@ CommandLine parse_command_line(int argc, const char* const* argv) {
   CLI::App app{std::string(kDescription), "meridian-control"};
   add_options(app, flags);
   if (auto end = config::parse_cli_arguments(app, argc, argv)) return {*end, ""};
+  if (flags.wants_admin && (flags.check || !flags.command.empty()))
+    return {refused("--new-admin: cannot be combined with init or --check"), ""};
   if (!flags.command.empty()) return {load_or_write_initial_config(flags), "", flags.check, true};
   if (flags.file.empty())
     return {with_flags({}, flags), flags.restore, flags.check, false, flags.wants_admin};

@@ -46,11 +46,10 @@ void add_options(CLI::App& app, Flags& flags) {
   app.add_option("--drain", flags.drain,
                  "drain a region at the name server that --config or --data names, without the control "
                  "plane, and exit")
-      ->type_name("REGION")
-      ->excludes("--check");
+      ->type_name("REGION");
   app.add_option("--undrain", flags.undrain, "end such a drain, and exit")
       ->type_name("REGION")
-      ->excludes("--check", "--drain");
+      ->excludes("--drain");
   config::add_log_options(app, flags.log);
   app.set_version_flag("--version", format_version_line("meridian-dns"));
 }
@@ -90,6 +89,7 @@ config::CommandLineResult<config::DnsConfig> parse_command_line(int argc, const 
   add_options(app, flags);
   if (auto end = config::parse_cli_arguments(app, argc, argv)) return *end;
   if (app.count("--drain") + app.count("--undrain") > 0) {
+    if (flags.check) return config::usage_error("meridian-dns", "--check cannot be combined with a drain");
     drain = {flags.drain + flags.undrain, flags.undrain.empty(), flags.file, flags.joining.join.data_folder};
     return {std::nullopt, "", 0};
   }
