@@ -258,7 +258,15 @@ def test_a_single_observer_decides_in_a_fleet_of_two(world, tmp_path):
     it.kill("eu")
     until(lambda: it.state("eu") == "dead")
     assert it.state("us") == "up"
-    # A region that is given up does not alarm anybody for ever.
+    # The region's address is still listed, so it must not return to the answers.
+    assert it.at.ask("DELETE", "/v1/edges/eu-1")[0] == 200
+    until(lambda: it.state("eu") == "dead")
+
+
+def test_a_region_without_edges_and_addresses_is_forgotten(world):
+    it = world("eu", "us")
+    it.kill("eu")
+    until(lambda: it.state("eu") == "dead")
     assert it.at.ask("DELETE", "/v1/edges/eu-1")[0] == 200
     assert [region["region"] for region in it.at.ask("GET", "/v1/regions")[1]["regions"]] == ["us"]
 
