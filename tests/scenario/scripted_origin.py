@@ -110,9 +110,13 @@ class ScriptedOrigin:
     def shut_down(self):
         """Refuses new connections, and ends the open ones after their running requests."""
         self.close()
-        for connection in list(self._open):
+        ending = set(self._open)
+        for connection in ending:
             with contextlib.suppress(OSError):
                 connection.shutdown(socket.SHUT_RD)
+        # A thread that has not yet seen the end of its connection would still read a new request.
+        with self._changed:
+            in_time(self._changed.wait_for(lambda: ending.isdisjoint(self._open), timeout=PATIENCE_S), "a connection has not ended")
 
     def drop_packets(self):
         """Makes the origin's sockets ignore further packets, like a machine that has vanished. Running requests are still answered."""
@@ -174,8 +178,9 @@ class ScriptedOrigin:
         finally:
             reader.close()
             connection.close()
-            with self._lock:
+            with self._changed:
                 self._open.discard(connection)
+                self._changed.notify_all()
 
     def _answer(self, connection, asked):
         with self._changed:
