@@ -291,3 +291,19 @@ tests:
       - expr: count by (alertname, severity) (ALERTS{alertstate="firing",severity!="none"})
         eval_time: 11m
         exp_samples: []
+  - name: "Doubts and held state wait for an operator"
+    interval: 1m
+    input_series:
+      - { series: 'meridian_control_log_current{instance="c1"}', values: '1x130' }
+      - { series: 'meridian_control_leader{instance="c1"}', values: '1x130' }
+      - { series: 'meridian_control_problem_start_timestamp_seconds{instance="c1",kind="region-in-doubt",severity="warning"}', values: '100x130' }
+      - { series: 'meridian_control_problem_start_timestamp_seconds{instance="c1",kind="traffic-vanished",severity="warning"}', values: '100x130' }
+      - { series: 'meridian_control_problem_start_timestamp_seconds{instance="c1",kind="log-restored",severity="warning"}', values: '100x130' }
+      - { series: 'meridian_control_problem_start_timestamp_seconds{instance="c1",kind="region-withheld",severity="warning"}', values: '100x130' }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing",severity!="none"})
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="MeridianRegionInDoubt",severity="ticket"}', value: 2 }
+          - { labels: '{alertname="MeridianLogRestored",severity="ticket"}', value: 1 }
+          - { labels: '{alertname="MeridianRegionWithheld",severity="ticket"}', value: 1 }
