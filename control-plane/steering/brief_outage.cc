@@ -42,7 +42,7 @@ BriefOutageTracker::SharedMap BriefOutageTracker::choose_previous_map(const Shar
     const auto index = map.find_region_index(region.name);
     return index && map.regions()[*index].is_excluded;
   };
-  const SharedMap before = before_outage_ != nullptr ? std::exchange(before_outage_, nullptr) : last;
+  SharedMap before = before_outage_ != nullptr ? std::exchange(before_outage_, nullptr) : last;
   bool is_over = true;
   for (const Region& region : now.regions) {
     const bool is_up = region.health == RegionHealthState::kUp;

@@ -109,10 +109,10 @@ void list_faults(const HostStates& hosts, wire::HealthObservation& to) {
       any([](const HostState& host) { return host.state == RegionHealthState::kUp && !host.is_draining; });
   for (const auto& [address, host] : hosts) {
     if (address.empty()) continue;
+    const bool has_worse_port = host.worst_port != nullptr && host.worst_port->state() > to.state;
     // A port that has never worked is not recovering with the others, so its fault needs no stable address.
-    const bool has_closed_port = host.is_improving && host.worst_port != nullptr &&
-                                 !host.worst_port->has_ever_succeeded() &&
-                                 host.worst_port->state() > to.state;
+    const bool has_closed_port =
+        host.is_improving && has_worse_port && !host.worst_port->has_ever_succeeded();
     // An ill region loses its clients gradually, which suits overload. Clients that get no answer cannot
     // wait.
     const bool is_lossy = to.state == RegionHealthState::kIll && host.worst_port != nullptr &&
@@ -128,13 +128,11 @@ void list_faults(const HostStates& hosts, wire::HealthObservation& to) {
       const bool is_dead = *host.state == RegionHealthState::kDead;
       to.faults->push_back(
           {address, "", is_dead ? AddressFaultState::kDead : AddressFaultState::kFailing, host.why});
-    } else if (host.worst_port != nullptr && host.worst_port->state() > to.state) {
-      if (host.worst_port->was_last_probe_successful())
+    } else if (has_worse_port || host.has_unknown_required_port) {
+      if (!has_worse_port || host.worst_port->was_last_probe_successful())
         to.abstains.push_back(address);
       else
         to.faults->push_back({address, "", AddressFaultState::kFailing, host.worst_port->failure_reason()});
-    } else if (host.has_unknown_required_port) {
-      to.abstains.push_back(address);
     } else if (host.is_draining && has_serving) {
       to.faults->push_back({address, "", AddressFaultState::kDraining, "the edge drains"});
     }
