@@ -1,7 +1,9 @@
 #include "control-plane/cli/doctor/fleet.h"
 
 #include <algorithm>
+#include <chrono>
 #include <map>
+#include <thread>
 #include <utility>
 
 #include "control-plane/cli/doctor/edge_status.h"
@@ -102,12 +104,18 @@ Result<FleetStatus> collect_fleet_status(const std::vector<std::string>& urls, c
                                          const FleetApiCallbacks& calls) {
   FleetStatus fleet;
   auto nodes = probe_nodes(urls, trust, calls.token);
-  // A node that fails at once may be restarting. The API call waits for that.
+  // A node that fails at once may be restarting. The API call waits for that, but a node that is still
+  // shutting down may answer it.
   const auto fails_at_once = [](const ControlNodeStatus& node) {
     return !node.ready.is_ok() && !node.ready.error.ends_with("in time");
   };
-  if (nodes && std::all_of(nodes->begin(), nodes->end(), fails_at_once) && calls.get("/v1/overview"))
+  constexpr int kMaxRepeats = 10;
+  for (int i = 0; i < kMaxRepeats; ++i) {
+    if (!nodes || !std::all_of(nodes->begin(), nodes->end(), fails_at_once)) break;
+    std::this_thread::sleep_for(std::chrono::milliseconds(300));
+    if (!calls.get("/v1/overview")) break;
     nodes = probe_nodes(urls, trust, calls.token);
+  }
   if (!nodes) return Failure(nodes.error());
   fleet.nodes = *std::move(nodes);
   // No control node is reachable, so skip the API calls.
