@@ -17,7 +17,7 @@ def test_program_is_hardened(program):
         pytest.skip("sanitizers replace the hardening")
     assert "__stack_chk_fail" in elf
     assert "GNU_RELRO" in elf and re.search(r"Flags:.* NOW.* PIE", elf)
-    assert re.search(r"GNU_STACK.* RW  ?0x", elf), "the stack is executable"
+    assert re.search(r"GNU_STACK.* RW +0", elf), "the stack is executable"
     cache = pathlib.Path(binary(program)).parent.parent / "CMakeCache.txt"
     if cache.exists() and "CMAKE_BUILD_TYPE:STRING=RelWithDebInfo" in cache.read_text(encoding="utf-8"):
         assert re.search(r"__\w+_chk@", elf), "_FORTIFY_SOURCE had no effect"
