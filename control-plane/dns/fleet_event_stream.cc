@@ -13,6 +13,8 @@ namespace meridian::name_server {
 namespace {
 
 constexpr std::int64_t kFirstPauseMs = 100;
+// A node without its store is followed for this long before the next one is tried.
+constexpr std::int64_t kStaleNodeMs = 4000;
 
 wire::JsonLimits state_limits() {
   wire::JsonLimits limits;
@@ -100,6 +102,7 @@ void FleetEventStream::connect() {
   request.idle_timeout_ms = config_.silence_ms;
   lines_ = std::make_unique<wire::EventStreamParser>();
   has_position_ = false;
+  connected_ms_ = loop_.now_ms();
   http::HttpClient::StreamHandlers handlers;
   handlers.on_head = [this](const http::ResponseHead& head) { on_response_head(head); };
   handlers.on_bytes = [this](std::string_view bytes) { on_bytes(bytes); };
@@ -126,6 +129,8 @@ void FleetEventStream::on_bytes(std::string_view bytes) {
   if (!taken)
     return disconnect_and_retry(config_.servers[node_] +
                                 " sent an event that cannot be used: " + taken.error().context);
+  if (!is_current_ && nodes_.size() > 1 && loop_.now_ms() - connected_ms_ >= kStaleNodeMs)
+    return disconnect_and_retry(config_.servers[node_] + " has lost its store");
   if (!has_position_ || is_connected_) return;
   is_connected_ = true;
   tries_ = 0;

@@ -95,6 +95,7 @@ class FleetEventStream {
   std::size_t node_ = 0;     // index of the control node in use
   std::uint64_t tries_ = 0;  // connection attempts since a control node last responded
   std::string last_logged_error_;
+  std::int64_t connected_ms_ = 0;  // when the current stream was requested
   bool is_connected_ = false;
   bool is_current_ = true;  // whether the control node last reported being up to date with its store
 

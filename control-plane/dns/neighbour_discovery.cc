@@ -65,6 +65,10 @@ bool NeighbourDiscovery::is_any_control_node_silent() const {
   return std::ranges::any_of(nodes_, &ControlNode::is_silent);
 }
 
+bool NeighbourDiscovery::are_all_control_nodes_silent() const {
+  return std::ranges::all_of(nodes_, &ControlNode::is_silent);
+}
+
 void NeighbourDiscovery::register_soon() {
   if (nodes_.size() > 1 && pending_ == 0 && timer_.is_armed())
     timer_.arm(std::max<std::int64_t>(round_ms_ + kRoundMs / 4 - loop_.now_ms(), 1));
@@ -91,8 +95,12 @@ void NeighbourDiscovery::begin_registration_round() {
 // A multihomed host may have to bind to its listed address. But that address may have no route to a control
 // node on a private network. Attempts therefore alternate between binding and not binding until one succeeds.
 void NeighbourDiscovery::send_registration(ControlNode& node) {
+  // On a slow path, a new connection takes longer than a round.
+  if (std::exchange(node.is_waiting, true)) {
+    node.is_silent = true;
+    return;
+  }
   node.request.reset();
-  if (std::exchange(node.is_waiting, true)) node.is_silent = true;
   if (node.client != nullptr && (!node.answer || node.answer->secret.empty()))
     node.binds_source = !node.binds_source;
   node.answer.reset();
@@ -103,6 +111,7 @@ void NeighbourDiscovery::send_registration(ControlNode& node) {
   request.method = "POST";
   request.target = "/v1/observers";
   request.fields = fields_;
+  request.timeout_ms = config_.timeout_ms;
   request.body =
       probe::serialize_observer_registration(group_.secret.empty() ? std::uint16_t{0} : group_.self.port());
   // A path that drops full packets carries neither votes nor verdicts, and must not count as reachable.

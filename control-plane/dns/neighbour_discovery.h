@@ -40,6 +40,7 @@ class NeighbourDiscovery {
   bool is_control_plane_reachable() const;
   // Returns true if some control node has not answered its last registration.
   bool is_any_control_node_silent() const;
+  bool are_all_control_nodes_silent() const;
   // Registers early, to learn whether a control node has failed together with a region.
   void register_soon();
 

@@ -155,17 +155,17 @@ void RegionHealthMonitor::wait_for_first_probes() {
 }
 
 void RegionHealthMonitor::set_leader_verdicts(std::vector<wire::RegionHealthVerdict> verdicts) {
-  // Import only the verdicts that have changed. Every new event stream repeats all verdicts, and the old ones
-  // must not override this node's newer findings.
-  std::vector<wire::RegionHealthVerdict> changed_verdicts;
-  std::copy_if(verdicts.begin(), verdicts.end(), std::back_inserter(changed_verdicts),
-               [this](const wire::RegionHealthVerdict& each) {
-                 return std::find(leader_verdicts_.begin(), leader_verdicts_.end(), each) ==
-                        leader_verdicts_.end();
-               });
-  leader_verdicts_ = std::move(verdicts);
-  own_.import_verdicts(changed_verdicts, deps_.loop.clock().mono_ms());
+  leader_.set_received(std::move(verdicts));
+  accept_leader_verdicts();
   publish_verdicts();
+}
+
+// Imports only the verdicts that have changed. Every new event stream repeats all verdicts, and the old ones
+// must not override this node's newer findings.
+void RegionHealthMonitor::accept_leader_verdicts() {
+  const std::int64_t now_ms = deps_.loop.clock().mono_ms();
+  own_.import_verdicts(leader_.update([this](const auto& each) { return own_.votes_on(each); }, now_ms),
+                       now_ms);
 }
 
 void RegionHealthMonitor::count_health_votes() {
@@ -181,8 +181,11 @@ void RegionHealthMonitor::count_health_votes() {
   const std::vector<control::ObserverReport> observer_reports =
       control::collect_node_observer_reports(*observer_);
   own_.count_votes(observer_reports, regions_, now_ms);
+  leader_.record_contact(
+      is_leader_reachable && (discovery_ == nullptr || !discovery_->are_all_control_nodes_silent()), now_ms);
+  accept_leader_verdicts();
   if (is_leader_reachable) {
-    own_.apply_leader_verdicts(leader_verdicts_);
+    own_.apply_leader_verdicts(leader_.accepted());
     startup_ = {};
   }
   for (const wire::RegionHealthVerdict& verdict : own_.local_verdicts()) {
@@ -196,6 +199,9 @@ void RegionHealthMonitor::count_health_votes() {
   for (const control::ObserverReport& observer_report : observer_reports)
     observations.insert(observations.end(), observer_report.observations.begin(),
                         observer_report.observations.end());
+  const auto& connectivity = observer_reports.front().connectivity;
+  is_isolated_ = observer_reports.size() == 1 && connectivity &&
+                 std::ranges::max(*connectivity) == wire::Connectivity::kIsolated;
   startup_.apply_health_results(observations, verdicts_from_votes(), now_ms);
   publish_verdicts();
   if (startup_.may_answer_queries() && std::exchange(is_waiting_, false)) deps_.loop.stop();
@@ -220,7 +226,7 @@ void RegionHealthMonitor::persist_ever_reachable_regions() {
 // - At least two regions are alive, because edges probe only other regions.
 bool RegionHealthMonitor::should_defer_to_leader() const {
   const auto dead = static_cast<std::size_t>(std::count_if(
-      leader_verdicts_.begin(), leader_verdicts_.end(), [this](const wire::RegionHealthVerdict& each) {
+      leader_.accepted().begin(), leader_.accepted().end(), [this](const wire::RegionHealthVerdict& each) {
         return each.state == wire::RegionHealthState::kDead && std::ranges::count(regions_, each.region) > 0;
       }));
   return regions_.size() > dead + 1 && discovery_ != nullptr && deps_.is_leader_reachable() &&
@@ -229,17 +235,18 @@ bool RegionHealthMonitor::should_defer_to_leader() const {
 
 std::vector<wire::RegionHealthVerdict> RegionHealthMonitor::verdicts_from_votes() const {
   std::vector<wire::RegionHealthVerdict> verdicts =
-      own_.merge_with_leader_verdicts(leader_verdicts_, deps_.is_leader_reachable());
+      own_.merge_with_leader_verdicts(leader_.accepted(), deps_.is_leader_reachable());
   if (!should_defer_to_leader()) return verdicts;
   std::erase_if(verdicts,
                 [this](const wire::RegionHealthVerdict& each) { return !decided_.contains(each.region); });
-  std::copy_if(leader_verdicts_.begin(), leader_verdicts_.end(), std::back_inserter(verdicts),
+  std::copy_if(leader_.accepted().begin(), leader_.accepted().end(), std::back_inserter(verdicts),
                [this](const wire::RegionHealthVerdict& each) { return !decided_.contains(each.region); });
   return verdicts;
 }
 
 std::vector<wire::RegionHealthVerdict> RegionHealthMonitor::effective_health_verdicts() const {
   std::vector<wire::RegionHealthVerdict> verdicts = verdicts_from_votes();
+  if (is_isolated_) return verdicts;
   for (const std::string& region : startup_.excluded_regions()) {
     std::erase_if(verdicts, [&](const wire::RegionHealthVerdict& each) { return each.region == region; });
     verdicts.push_back({region, wire::RegionHealthState::kDead, {}, 0, {}});

@@ -9,6 +9,7 @@
 
 #include "config/schema/dns_config.h"
 #include "control-plane/dns/neighbour_discovery.h"
+#include "control-plane/health/leader_verdict_filter.h"
 #include "control-plane/health/local_health_verdicts.h"
 #include "lib/base/logger.h"
 #include "lib/health/startup_health_check.h"
@@ -60,6 +61,7 @@ class RegionHealthMonitor {
   RegionHealthMonitor(const config::DnsConfig& config, Dependencies deps);
   [[nodiscard]] Result<void> load_saved_state();
   void count_health_votes();
+  void accept_leader_verdicts();
   void persist_ever_reachable_regions();
   bool should_defer_to_leader() const;
   std::vector<wire::RegionHealthVerdict> verdicts_from_votes() const;
@@ -75,14 +77,15 @@ class RegionHealthMonitor {
 
   // Region names from the fleet configuration; empty if it has no `health`.
   std::vector<std::string> regions_;
-  std::vector<wire::RegionHealthVerdict> leader_verdicts_;
+  control::LeaderVerdictFilter leader_;
   control::LocalHealthVerdicts own_;
   // Regions expected to respond to this node's probes. With a control plane, these are the regions that have
   // ever responded; otherwise all regions that have addresses.
   std::set<std::string> expected_;
   health::StartupHealthCheck startup_;
   bool has_started_ = false;
-  bool is_waiting_ = false;  // true while wait_for_first_probes() runs the loop
+  bool is_isolated_ = false;  // if so, the silence of a region at startup proves nothing
+  bool is_waiting_ = false;   // true while wait_for_first_probes() runs the loop
 
   // Regions that this name server found dead or faulty while it was not deferring to the leader. Its own
   // verdicts on them stay in effect when the leader becomes reachable again.

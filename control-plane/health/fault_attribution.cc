@@ -43,17 +43,28 @@ Blame FaultAttribution::attribute(const ProbeResultWithObserver& failure, Family
   // The network is not the cause if the error is in the answer, or if the next address answers.
   if (path == PathState::kSteady) return Blame::kTarget;
   const Connectivity own = connectivity(observer, target, family);
-  if (own == Connectivity::kClientsLosePackets) return Blame::kObserver;
+  const Defence defence = hear_target(failure, family);
+  const bool is_dead = failure.observation->state == wire::RegionHealthState::kDead;
+  if (own == Connectivity::kClientsLosePackets) {
+    if (defence.connectivity) return Blame::kObserver;
+    // Loss that spares the origins does not explain a region that is dead and sends no reports.
+    return is_dead && reported_connectivity(observer, family) == Connectivity::kGood ? Blame::kTarget
+                                                                                     : Blame::kUnknown;
+  }
   // Packet loss looks the same from both ends, so it takes proof of the observer's network.
-  const bool is_credible = own >= (path == PathState::kLossy ? Connectivity::kGood : Connectivity::kUnknown);
+  const bool is_credible = measured_connectivity(observer, family) == Connectivity::kGood ||
+                           own >= (path == PathState::kLossy ? Connectivity::kGood : Connectivity::kUnknown);
   // An observer that reaches nothing, not even the running edges next to it, has a fault of its own.
   const auto fails = [&](const auto& each) { return path_state(each, family) != PathState::kSteady; };
   if (failure.is_inside() && observer.observations.size() > 1 &&
       std::ranges::all_of(observer.observations, fails) &&
       std::ranges::any_of(observers_in(target), &ObserverReport::is_edge))
     return Blame::kUnknown;
-  const Defence defence = hear_target(failure, family);
-  if (defence.confirms || defence.connectivity == Connectivity::kClientsLosePackets) return Blame::kTarget;
+  // An isolated observer would find any region dead, whatever the region's real fault.
+  const bool overstates = own == Connectivity::kIsolated && is_dead;
+  if ((defence.confirms || defence.connectivity == Connectivity::kClientsLosePackets) &&
+      (is_credible || !overstates))
+    return Blame::kTarget;
   if (!defence.connectivity)
     return is_credible || observer.reaches_control_nodes ? Blame::kTarget : Blame::kUnknown;
   const Connectivity theirs = *defence.connectivity;
@@ -113,14 +124,19 @@ FaultAttribution::Defence FaultAttribution::hear_target(const ProbeResultWithObs
 // Rates the observer's network by everything except its probes of `target`.
 Connectivity FaultAttribution::connectivity(const ObserverReport& observer, std::string_view target,
                                             Family family) const {
+  const wire::HealthObservation* const of_target = find_observation(observer, target);
+  const bool reaches_target = of_target != nullptr && of_target->state == wire::RegionHealthState::kUp;
   int reached = 0, missed = 0, missed_alone = 0;
   for (const wire::HealthObservation& each : observer.observations) {
-    if (each.region == target || each.region == observer.region) continue;
+    const bool is_own = each.region == observer.region;
     const PathState path = path_state(each, family);
-    if (path == PathState::kSteady) ++reached;
+    // The death of a whole region says nothing about one family.
+    if (each.region == target || (family && reaches_target && each.state == wire::RegionHealthState::kDead))
+      continue;
+    if (path == PathState::kSteady && !is_own) ++reached;
     if (path < PathState::kLossy) continue;
     ++missed;
-    if (is_reached_by_others(each.region, observer.region, family)) ++missed_alone;
+    if (!is_own && is_reached_by_others(each.region, observer.region, family)) ++missed_alone;
   }
   const Connectivity measured = measured_connectivity(observer, family);
   if (missed_alone > reached) return std::min(measured, Connectivity::kIsolated);

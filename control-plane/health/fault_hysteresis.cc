@@ -25,11 +25,26 @@ void FaultHysteresis::update_histories(const std::vector<wire::AddressFault>& in
   }
 }
 
+void FaultHysteresis::update_doubts(const AddressVoteResult& count, const DoubtDelay& of_region,
+                                    std::int64_t settle_ms, std::int64_t now_ms) {
+  std::map<std::string, VoteClarity> votes = count.clarity;
+  std::erase_if(doubts_,
+                [&](const auto& each) { return !each.second.has_doubt() && !votes.contains(each.first); });
+  for (const auto& [address, clarity] : votes) doubts_.try_emplace(address, of_region);
+  for (auto& [address, doubt] : doubts_)
+    doubt.record(votes.try_emplace(address, VoteClarity::kWorks).first->second, settle_ms, now_ms);
+}
+
 std::vector<wire::AddressFault> FaultHysteresis::update_faults(
     const std::vector<wire::AddressFault>& in_force, const std::optional<AddressVoteResult>& count,
-    std::int64_t settle_ms, std::int64_t now_ms) {
+    std::int64_t settle_ms, std::int64_t now_ms, const DoubtDelay& of_region) {
   update_histories(in_force, now_ms);
+  update_doubts(count.value_or(AddressVoteResult()), of_region, settle_ms, now_ms);
   std::vector<wire::AddressFault> faults = count ? count->faults : std::vector<wire::AddressFault>();
+  std::erase_if(faults, [&](const wire::AddressFault& each) {
+    return !doubts_[each.address].is_over() &&
+           std::ranges::count(in_force, each.address, &wire::AddressFault::address) == 0;
+  });
   for (const wire::AddressFault& fault : in_force) {
     History& history = histories_[{fault.site, fault.address}];
     const bool is_voted = std::any_of(faults.begin(), faults.end(), [&](const wire::AddressFault& each) {

@@ -24,10 +24,11 @@ class FaultHysteresis {
   static constexpr std::int64_t kMaxHoldMs = 80'000;
 
   // Returns the faults that should now be active. `settle_ms` is the hold time for a fault that is not
-  // flapping.
+  // flapping. An address starts with the doubt about its region.
   std::vector<wire::AddressFault> update_faults(const std::vector<wire::AddressFault>& in_force,
                                                 const std::optional<AddressVoteResult>& count,
-                                                std::int64_t settle_ms, std::int64_t now_ms);
+                                                std::int64_t settle_ms, std::int64_t now_ms,
+                                                const DoubtDelay& of_region = {});
 
  private:
   struct History {
@@ -38,9 +39,12 @@ class FaultHysteresis {
     std::int64_t hold_ms = 0;
     RestartAllowance restarts;
   };
+  void update_doubts(const AddressVoteResult& count, const DoubtDelay& of_region, std::int64_t settle_ms,
+                     std::int64_t now_ms);
   void update_histories(const std::vector<wire::AddressFault>& in_force, std::int64_t now_ms);
 
   std::map<std::pair<std::string, std::string>, History> histories_;  // keyed by (site, address)
+  std::map<std::string, DoubtDelay> doubts_;                          // keyed by address
 };
 
 }  // namespace meridian::control

@@ -1,6 +1,7 @@
 #include "control-plane/health/health_hysteresis.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "lib/base/backoff.h"
 
@@ -52,7 +53,8 @@ std::optional<wire::RegionHealthVerdict> HealthHysteresis::verdict_if_changed(
   const wire::RegionHealthVerdict before =
       in_force != nullptr ? *in_force : wire::RegionHealthVerdict{region, {}, {}, 0, {}};
   wire::RegionHealthVerdict verdict = changed.value_or(before);
-  verdict.faults = faults_[region].update_faults(before.faults, count.addresses, settle_ms_, now_ms);
+  verdict.faults = faults_[region].update_faults(before.faults, count.addresses, settle_ms_, now_ms,
+                                                 regions_[region].doubt);
   if (verdict.state == wire::RegionHealthState::kDead) verdict.faults.clear();
   if (!changed && wire::are_same_faults(verdict.faults, before.faults)) return std::nullopt;
   return verdict;
@@ -71,9 +73,20 @@ std::optional<wire::RegionHealthVerdict> HealthHysteresis::verdict_if_region_sta
     const bool has_failed = !is_new && known.state == kUp && now.state != kUp;
     if (has_failed) known.restarts.record_failure(now_ms);
     if (known.state != kUp && now.state == kUp) known.restarts.record_recovery(now_ms);
-    known = {now.state,      now.unreachable_from,          has_improved, {}, 0,
-             known.restarts, known.has_served || has_failed};
+    known = {now.state,
+             now.unreachable_from,
+             has_improved,
+             {},
+             0,
+             known.restarts,
+             known.has_served || has_failed,
+             known.doubt,
+             known.outside_vote_ms};
   }
+  if (!count.is_from_inside &&
+      now_ms - std::exchange(known.outside_vote_ms, now_ms).value_or(now_ms) > settle_ms_)
+    known.doubt.restart(settle_ms_);
+  known.doubt.record(count.clarity, settle_ms_, now_ms);
   if (!warmup_start_ms_) warmup_start_ms_ = now_ms;
   if (now_ms - *warmup_start_ms_ < warmup_ms_) return std::nullopt;
   const std::string other = count.is_inconclusive ? std::string() : pending_change_key(now, count);
@@ -83,6 +96,7 @@ std::optional<wire::RegionHealthVerdict> HealthHysteresis::verdict_if_region_sta
   }
   if (other.empty() || now_ms - known.pending_since_ms < required_hold_time_ms(now, count))
     return std::nullopt;
+  if (count.state > now.state && !known.doubt.is_over()) return std::nullopt;
   wire::RegionHealthVerdict verdict{region, count.state, count.unreachable_from, now.relapses, count.votes};
   if (known.has_improved && is_worse_anywhere(now, count)) {
     const bool is_relapse =

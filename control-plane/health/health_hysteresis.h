@@ -45,6 +45,10 @@ class HealthHysteresis {
                                                               const wire::RegionHealthVerdict* in_force,
                                                               std::int64_t age_ms, const VoteTally& count,
                                                               std::int64_t now_ms);
+  bool is_beyond_doubt(const std::string& region) const {
+    const auto found = regions_.find(region);
+    return found != regions_.end() && found->second.doubt.is_over();
+  }
   // Declares that the region has no edges yet, so that its first failure later is no relapse.
   void mark_as_new(const std::string& region) { regions_[region].has_served = false; }
   // Erases the state of all regions that are not in `regions`.
@@ -64,6 +68,8 @@ class HealthHysteresis {
     std::int64_t pending_since_ms = 0;
     RestartAllowance restarts = {};
     bool has_served = true;  // false from mark_as_new() until the first failure after that
+    DoubtDelay doubt = {};
+    std::optional<std::int64_t> outside_vote_ms = {};  // the last vote from outside the region
   };
   std::optional<wire::RegionHealthVerdict> verdict_if_region_state_changed(
       const std::string& region, const wire::RegionHealthVerdict* in_force, std::int64_t age_ms,

@@ -18,6 +18,8 @@ struct HealthVoteCounter::Ballot {
   Blame blame = Blame::kTarget;
   bool is_weak = false;            // a success that neither refutes a failure nor ends a verdict
   bool is_beyond_network = false;  // a failure that a blocked port does not explain
+  bool is_site_error = false;      // an answer that shows a defect of one site
+  bool is_implied = false;         // the failure of a whole region or address, counted for a part of it
 
   std::string evidence() const { return source.report->observer + ": " + std::string(why); }
 };
@@ -28,7 +30,10 @@ struct HealthVoteCounter::Outcome {
   std::vector<std::string> abstain;
   std::string doubt;
   bool is_from_inside = false;
+  bool is_partition =
+      false;  // the only vote is a failure of the path, which neither starts nor ends a verdict
   std::size_t witnesses = 0;
+  VoteClarity clarity = VoteClarity::kInDoubt;
 };
 
 namespace {
@@ -36,11 +41,15 @@ namespace {
 // Length limit for a fault's reason: a verdict lists one reason per fault and must fit in a log entry.
 constexpr std::size_t kMaxFaultReasonBytes = 200;
 
-// Returns the worst ballot that more than half of the ballots equal or exceed.
+int severity_of(wire::AddressFaultState state) { return 1 + static_cast<int>(state); }
+
+// Returns the worst ballot that more than half of the ballots equal or exceed. For the error of a site, half
+// suffice, because the other observers may not know the site.
 template <class Ballots>
 auto majority_ballot(Ballots ballots) {
   std::ranges::stable_sort(ballots, {}, [](const auto& each) { return each.severity; });
-  const int median = ballots[(ballots.size() - 1) / 2].severity;
+  const bool wins_tie = std::ranges::any_of(ballots, [](const auto& each) { return each.is_site_error; });
+  const int median = ballots[(ballots.size() - (wins_tie ? 0 : 1)) / 2].severity;
   return *std::ranges::find(ballots, median, [](const auto& each) { return each.severity; });
 }
 
@@ -100,16 +109,40 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
 
   std::map<std::string_view, std::vector<Ballot>> by_location;
   for (const Ballot& each : ballots) by_location[each.source.report->region].push_back(each);
-  for (auto& [location, cast] : by_location) outcome.votes.push_back(majority_ballot(std::move(cast)));
+  std::vector<Ballot> divided;
+  for (auto& [location, cast] : by_location) {
+    // The observers of a location share the path, so if one is served, the others have faults of their own.
+    const auto served = std::ranges::find_if_not(cast, is_failure);
+    if (served != cast.end() && std::ranges::any_of(cast, is_failure) &&
+        std::ranges::none_of(cast, &Ballot::is_site_error))
+      divided.push_back(*served);
+    else
+      outcome.votes.push_back(majority_ballot(std::move(cast)));
+  }
+  const auto failures = static_cast<std::size_t>(std::ranges::count_if(outcome.votes, is_failure));
+  const bool is_clear = 2 * failures < outcome.votes.size();
+  if (outcome.votes.empty()) outcome.votes = divided;
   if (!is_decidable) return outcome;
   Ballot& decision = outcome.decision.emplace(majority_ballot(outcome.votes));
   // A target that has lost its paths to most locations is at fault, but one path has two ends.
-  if (decision.blame == Blame::kPath && outcome.votes.size() == 1) decision.severity = 0;
+  outcome.is_partition = decision.severity > 0 && decision.blame == Blame::kPath && outcome.votes.size() == 1;
+  if (outcome.is_partition) decision.severity = 0;
   if (decision.severity > 0) {
+    // Packet loss and delay take longer to show at the other end and at the origins than in probes.
+    const wire::HealthObservation& seen = *decision.source.observation;
+    const wire::PathState path = FaultAttribution::path_state(seen, family);
+    const bool is_partial = path != wire::PathState::kSteady && seen.paths &&
+                            (path != wire::PathState::kFailing || seen.state == RegionHealthState::kIll ||
+                             !decision.why.starts_with("no answer"));
     outcome.doubt.clear();
-  } else if (const auto outvoted = std::ranges::find_if(ballots, is_failure); outvoted != ballots.end()) {
-    outcome.doubt = outvoted->evidence();
+    outcome.clarity = is_partial && failures == 1 && !decision.is_site_error ? VoteClarity::kFailsPartly
+                                                                             : VoteClarity::kFails;
+    if (std::ranges::all_of(ballots, &Ballot::is_implied)) return {};
+    return outcome;
   }
+  if (const auto outvoted = std::ranges::find_if(ballots, is_failure); outvoted != ballots.end())
+    outcome.doubt = outvoted->evidence();
+  if (is_clear && (!outcome.is_from_inside || outcome.abstain.empty())) outcome.clarity = VoteClarity::kWorks;
   return outcome;
 }
 
@@ -119,9 +152,10 @@ VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) cons
     ballots.push_back({each, static_cast<int>(each.observation->state), each.observation->why});
   Outcome outcome = decide(std::move(ballots), std::nullopt);
   VoteTally count;
-  count.is_inconclusive = !outcome.decision;
+  count.is_inconclusive = !outcome.decision || (outcome.is_partition && dead_.contains(region));
   count.is_conclusive = outcome.votes.size() > 1 || !attribution_.may_object(region);
   count.is_from_inside = outcome.is_from_inside;
+  count.clarity = outcome.clarity;
   if (outcome.decision) count.state = static_cast<RegionHealthState>(outcome.decision->severity);
   if (count.state != RegionHealthState::kUp) count.witnesses = outcome.witnesses;
   count.abstain = std::move(outcome.abstain);
@@ -146,8 +180,7 @@ void HealthVoteCounter::tally_votes_on_addresses(std::string_view region, VoteTa
   std::set<std::pair<std::string, std::string>> targets;  // sites and addresses
   for (const ProbeResultWithObserver& each : attribution_.observations_of(region)) {
     const wire::HealthObservation& seen = *each.observation;
-    if (seen.state == RegionHealthState::kDead) continue;
-    count.addresses.emplace();
+    if (seen.state != RegionHealthState::kDead) count.addresses.emplace();
     if (!seen.faults) continue;
     voters.push_back(each);
     for (const std::string& address : seen.abstains) targets.emplace("", address);
@@ -159,9 +192,13 @@ void HealthVoteCounter::tally_votes_on_addresses(std::string_view region, VoteTa
     const Outcome outcome = decide(ballots_on_address(voters, site, address), wire::family_index(address));
     if (count.doubt.empty() && count.state == RegionHealthState::kUp) count.doubt = outcome.doubt;
     const int severity = outcome.decision ? outcome.decision->severity : 0;
-    if (!outcome.decision || (severity == 0 && outcome.is_from_inside && !count.is_from_inside))
+    if (!outcome.decision || outcome.is_partition ||
+        (severity == 0 && outcome.is_from_inside && !count.is_from_inside))
       undecided.insert(address);
+    VoteClarity& clarity = count.addresses->clarity[address];
+    clarity = std::max(clarity, outcome.clarity);
     if (!outcome.decision || severity == 0) continue;
+
     count.witnesses = std::max(count.witnesses, outcome.witnesses);
     count.addresses->faults.push_back(
         {address, site, static_cast<wire::AddressFaultState>(severity - 1),
@@ -171,25 +208,40 @@ void HealthVoteCounter::tally_votes_on_addresses(std::string_view region, VoteTa
 }
 
 std::vector<HealthVoteCounter::Ballot> HealthVoteCounter::ballots_on_address(
-    std::span<const ProbeResultWithObserver> voters, const std::string& site, const std::string& address) {
+    std::span<const ProbeResultWithObserver> voters, const std::string& site,
+    const std::string& address) const {
   std::vector<Ballot> ballots;
   for (const ProbeResultWithObserver& each : voters) {
     const wire::HealthObservation& seen = *each.observation;
-    if (!seen.faults || std::ranges::find(seen.abstains, address) != seen.abstains.end()) continue;
-    Ballot& ballot = ballots.emplace_back(Ballot{each});
-    for (const wire::AddressFault& fault : *seen.faults) {
-      if (fault.address == address && fault.site == site)
-        ballot = {each, 1 + static_cast<int>(fault.state), fault.why};
+    if (!seen.faults) continue;
+    if (std::ranges::count(seen.abstains, address) > 0) {
+      // Slow probes may mean overload, for which clients leave gradually. Retransmissions show packet loss.
+      if (site.empty() && seen.state == RegionHealthState::kIll &&
+          attribution_.do_clients_lose_packets(seen.region, wire::family_index(address)))
+        ballots.push_back({each, severity_of(wire::AddressFaultState::kFailing), seen.why});
+      continue;
     }
+    Ballot& ballot = ballots.emplace_back(Ballot{each});
+    // An observer's failure of a whole region or address is also one of its parts.
+    if (seen.state == RegionHealthState::kDead)
+      ballot = {each, severity_of(wire::AddressFaultState::kDead), seen.why};
+    ballot.is_implied = true;
+    for (const wire::AddressFault& fault : *seen.faults) {
+      const bool is_wider = fault.site.empty() && fault.state != wire::AddressFaultState::kDraining;
+      if (fault.address != address || !(fault.site == site || (is_wider && ballot.is_implied))) continue;
+      ballot = {each, severity_of(fault.state), fault.why};
+      ballot.is_implied = fault.site != site;
+      ballot.is_site_error = !fault.site.empty() && !fault.why.starts_with("no answer");
+    }
+    if (!site.empty())
+      ballot.severity = std::min(ballot.severity, severity_of(wire::AddressFaultState::kFailing));
     // A region that is up over failing paths answers at some port, where the other defects can be compared.
-    const bool has_blocked_port =
-        seen.paths && seen.state == RegionHealthState::kUp &&
-        FaultAttribution::path_state(seen, std::nullopt) == wire::PathState::kFailing;
-    const bool is_dead = ballot.severity == 1 + static_cast<int>(wire::AddressFaultState::kDead);
-    const bool is_answer = ballot.severity > 0 && !site.empty() && !ballot.why.starts_with("no answer");
+    const bool has_blocked_port = seen.paths && seen.state == RegionHealthState::kUp &&
+                                  FaultAttribution::path_state(seen, std::nullopt) >= wire::PathState::kLossy;
+    const bool is_dead = ballot.severity == severity_of(wire::AddressFaultState::kDead);
     ballot.is_beyond_network =
-        has_blocked_port &&
-        (is_answer || (is_dead && std::ranges::min(*seen.paths) == wire::PathState::kUnknown));
+        ballot.is_site_error ||
+        (has_blocked_port && is_dead && std::ranges::min(*seen.paths) == wire::PathState::kUnknown);
   }
   // An older release probes less, so its success does not refute the failure that a newer one finds.
   const auto is_current = [](const Ballot& each) { return each.source.observation->paths.has_value(); };

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "control-plane/health/doubt_delay.h"
 #include "control-plane/health/fault_attribution.h"
 #include "control-plane/health/observer_report.h"
 #include "lib/wire/verdict.h"
@@ -17,6 +18,8 @@ namespace meridian::control {
 struct AddressVoteResult {
   std::vector<wire::AddressFault> faults;  // sorted by site and address
   std::vector<std::string> undecided;      // addresses on which the votes decide nothing; sorted
+  std::map<std::string, VoteClarity> clarity =
+      {};  // of the addresses that some observer does not find working
 };
 
 // The tally of the health votes on one region.
@@ -40,6 +43,7 @@ struct VoteTally {
   std::size_t witnesses = 0;  // the number of observers that see the failure, if there is one
   // Evidence of a failure that is outvoted or cannot be attributed; empty if there is none.
   std::string doubt = {};
+  VoteClarity clarity = VoteClarity::kWorks;  // of `state`
 
   bool finds_failure() const {
     return state != wire::RegionHealthState::kUp || (addresses && !addresses->faults.empty());
@@ -68,8 +72,8 @@ class HealthVoteCounter {
   Outcome decide(std::vector<Ballot> ballots, FaultAttribution::Family family) const;
   void attribute_failures(std::vector<Ballot>& ballots, FaultAttribution::Family family, Outcome& to) const;
   void tally_votes_on_addresses(std::string_view region, VoteTally& count) const;
-  static std::vector<Ballot> ballots_on_address(std::span<const ProbeResultWithObserver> voters,
-                                                const std::string& site, const std::string& address);
+  std::vector<Ballot> ballots_on_address(std::span<const ProbeResultWithObserver> voters,
+                                         const std::string& site, const std::string& address) const;
 
   const Regions dead_;
   const FaultAttribution attribution_;

@@ -84,9 +84,31 @@ void LocalHealthVerdicts::apply_leader_verdicts(std::span<const wire::RegionHeal
   }
 }
 
+bool LocalHealthVerdicts::is_corroborated(const std::string& region) const {
+  const auto found = tallies_.find(region);
+  return found != tallies_.end() && found->second.witnesses > 1;
+}
+
+VoteClarity LocalHealthVerdicts::votes_on(const wire::RegionHealthVerdict& verdict) const {
+  const auto found = tallies_.find(verdict.region);
+  if (found == tallies_.end()) return VoteClarity::kInDoubt;
+  const VoteTally& count = found->second;
+  if (count.finds_failure())
+    return hysteresis_.is_beyond_doubt(verdict.region) ? VoteClarity::kFails : VoteClarity::kInDoubt;
+  // The verdict's witnesses are in other regions, and so is every alternative.
+  const bool do_all_others_fail = std::ranges::all_of(tallies_, [&](const auto& each) {
+    return each.first == verdict.region || each.second.finds_failure() ||
+           (each.second.votes.empty() && each.second.abstain.empty());
+  });
+  const auto works = [](const auto& each) { return each.second == VoteClarity::kWorks; };
+  const bool works_from_outside = count.clarity == VoteClarity::kWorks && !count.is_from_inside &&
+                                  count.addresses && std::ranges::all_of(count.addresses->clarity, works);
+  return works_from_outside || (do_all_others_fail && !count.votes.empty()) ? VoteClarity::kWorks
+                                                                            : VoteClarity::kInDoubt;
+}
+
 VoteTally LocalHealthVerdicts::tally(const HealthVoteCounter& poll, const std::string& region) {
-  VoteTally count = reduce_to_dead_or_alive(poll.tally_votes_on_region(region));
-  if (count.witnesses > 1) corroborated_.insert(region);
+  VoteTally count = reduce_to_dead_or_alive(tallies_[region] = poll.tally_votes_on_region(region));
   const auto known = known_.find(region);
   const bool has_verdict = known != known_.end() && !known->second.is_overruled &&
                            (!known->second.verdict.is_healthy() || !known->second.verdict.faults.empty());
@@ -100,7 +122,10 @@ VoteTally LocalHealthVerdicts::tally(const HealthVoteCounter& poll, const std::s
   const auto seen = seen_inside_.find(region);
   const bool has_seen = seen == seen_inside_.end() ? has_unlocated : seen->second;
   // Observers that never saw a failure cannot see its end.
-  if (has_verdict && count.is_from_inside && !has_seen) return {};
+  if (has_verdict && count.is_from_inside && !has_seen) {
+    count.is_inconclusive = true;
+    count.addresses.reset();
+  }
   return count;
 }
 
@@ -109,7 +134,7 @@ bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> observer_r
   const std::set<std::string, std::less<>> names(regions.begin(), regions.end());
   hysteresis_.erase_regions_not_in(names);
   bool has_changed = std::erase_if(known_, [&](const auto& each) { return !names.contains(each.first); }) > 0;
-  corroborated_.clear();
+  tallies_.clear();
   HealthVoteCounter::Regions dead;
   for (const auto& [region, known] : known_) {
     if (known.verdict.state == RegionHealthState::kDead && !known.is_overruled) dead.insert(region);

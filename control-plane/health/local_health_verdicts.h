@@ -48,7 +48,9 @@ class LocalHealthVerdicts {
   std::vector<wire::RegionHealthVerdict> merge_with_leader_verdicts(
       std::span<const wire::RegionHealthVerdict> leaders, bool is_leader_reachable) const;
   // Returns true if more than one observer saw a failure of the region in the last count.
-  bool is_corroborated(const std::string& region) const { return corroborated_.contains(region); }
+  bool is_corroborated(const std::string& region) const;
+  // Returns what the last count says about the failure in a verdict of the leader.
+  VoteClarity votes_on(const wire::RegionHealthVerdict& verdict) const;
 
  private:
   static constexpr std::int64_t kLongAgoMs = -HealthHysteresis::kRelapseMs;
@@ -69,7 +71,7 @@ class LocalHealthVerdicts {
                                       RegionRecord& known);
 
   HealthHysteresis hysteresis_;
-  std::set<std::string> corroborated_;
+  std::map<std::string, VoteTally> tallies_;  // of the last count, by region
   // Whether an observer that may be inside a region has seen it fail since it last had no verdict.
   std::map<std::string, bool> seen_inside_;
   std::map<std::string, RegionRecord, std::less<>> known_;

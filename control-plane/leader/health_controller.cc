@@ -67,6 +67,7 @@ VoteTally presume_dead_without_votes(VoteTally count, const std::string& region)
   if (!count.votes.empty()) return count;
   count.is_inconclusive = false;
   count.is_conclusive = true;
+  count.clarity = VoteClarity::kFails;
   count.state = wire::RegionHealthState::kDead;
   count.votes = {{region, count.state, "control plane: no edge has joined the region"}};
   return count;

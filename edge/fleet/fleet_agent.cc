@@ -38,7 +38,7 @@ probe::ObserverThread::Dependencies FleetAgent::make_probe_thread_dependencies(
               [&counters = deps.counters] { return failed_cross_region_requests(counters.all_counters()); },
           .changed =
               [this, &status = deps.probe_status] {
-                status.set_isolated(observer_.is_isolated());
+                status.set_isolation(observer_.isolation());
                 control_->schedule_status_report();
               },
           .logger = deps.logger,
@@ -53,6 +53,9 @@ probe::ObserverThread::Dependencies FleetAgent::make_probe_thread_dependencies(
                 add_request_totals(counters.all_counters(), report);
                 health::ClientTraffic traffic = counters.client_loss().totals();
                 traffic.requests = report.requests;
+                const OriginRequestCounts fetches = sum_origin_request_counts(counters.all_counters());
+                traffic.origin_answers = fetches.answers;
+                traffic.origin_failures = fetches.failures;
                 return traffic;
               }};
 }

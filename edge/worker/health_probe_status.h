@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "edge/sites/failing_site_detector.h"
+#include "lib/health/client_evidence.h"
 #include "lib/wire/edge_condition.h"
 
 namespace meridian::edge {
@@ -15,7 +16,7 @@ class HealthProbeStatus {
 
   // Sets whether an operator is draining this edge.
   void set_draining(bool is_draining) { is_draining_.store(is_draining, std::memory_order_relaxed); }
-  void set_isolated(bool is_isolated) { is_isolated_.store(is_isolated, std::memory_order_relaxed); }
+  void set_isolation(health::Isolation isolation) { isolation_ = isolation; }
   void record_probe_by_edge(std::int64_t now_ms) { observed_until_ms_ = now_ms + kObservedMs; }
   // These two ask the observers to compare a site or a host with other addresses.
   void report_failed_check(std::uint64_t host_hash, std::int64_t now_ms) {
@@ -26,11 +27,12 @@ class HealthProbeStatus {
     uncertified_until_ms_ = now_ms + FailingSiteDetector::kKeepMs;
   }
   wire::EdgeHealthHeader current_edge_health(std::int64_t now_ms) {
+    const health::Isolation isolation = isolation_;
     return {.is_draining = is_draining_.load(std::memory_order_relaxed),
             .failing_sites = failing_.failing_site_host_hashes(now_ms),
             .uncertified_host = now_ms < uncertified_until_ms_ ? uncertified_host_.load() : 0,
-            .is_isolated = is_isolated_,
-            .is_observed = is_isolated_ && now_ms < observed_until_ms_};
+            .is_isolated = isolation != health::Isolation::kNone,
+            .is_stranded = is_stranded(isolation, now_ms < observed_until_ms_)};
   }
 
  private:
@@ -40,7 +42,7 @@ class HealthProbeStatus {
   std::atomic<bool> is_draining_{false};
   std::atomic<std::uint64_t> uncertified_host_{0};
   std::atomic<std::int64_t> uncertified_until_ms_{0};
-  std::atomic<bool> is_isolated_{false};
+  std::atomic<health::Isolation> isolation_{health::Isolation::kNone};
   FailingSiteDetector failing_;
 };
 

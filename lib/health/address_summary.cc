@@ -118,7 +118,7 @@ void list_faults(const HostStates& hosts, wire::HealthObservation& to) {
     const bool is_lossy = to.state == RegionHealthState::kIll && host.worst_port != nullptr &&
                           path_state_of(*host.worst_port) >= wire::PathState::kLossy;
     const bool loses_probes = is_lossy && host.worst_port->state() != RegionHealthState::kUp &&
-                              !host.worst_port->is_consistently_responding() && !has_reference;
+                              host.worst_port->has_lost_probes() && !has_reference;
     if (loses_probes) {
       to.faults->push_back({address, "", AddressFaultState::kFailing, host.worst_port->failure_reason()});
     } else if (!host.is_known() || (is_lossy && host.worst_port->state() <= to.state) ||

@@ -23,7 +23,7 @@ struct AddressProbeResults {
   bool is_draining = false;  // true if the last probe response reported that the edge is draining
   bool is_required = false;  // true if the address serves its clients only while this port works
   bool is_isolated = false;  // true if the last response reported that the edge's own network is impaired
-  bool is_observed = false;  // true if it also reported probes from edges of other regions
+  bool is_stranded = false;  // true if the responses keep reporting that this is the edge's own fault
 };
 
 struct RegionProbeResults {

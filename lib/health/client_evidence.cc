@@ -12,12 +12,19 @@ constexpr std::uint64_t kMinClientSamples = 4;
 constexpr double kMinLossyExcess = 0.3, kMaxCleanExcess = 0.1;
 constexpr int kUsualLossSeconds = 120;
 constexpr int kMinBusySeconds = 6;
+// Fetches that fail this long before any probe does have another cause.
+constexpr int kOldFailureSeconds = 6;
 
 }  // namespace
 
 void ClientEvidence::record(const ClientTraffic& totals, bool is_incident) {
   const bool is_busy = !window_.empty() && totals.requests > window_.back().requests;
   busy_seconds_ = static_cast<std::uint16_t>(busy_seconds_ << 1 | (is_busy ? 1 : 0));
+  const ClientTraffic& last = window_.empty() ? totals : window_.back();
+  const bool fetches_fail = totals.origin_answers == last.origin_answers &&
+                            (failed_fetch_seconds_ > 0 || totals.origin_failures > last.origin_failures);
+  failed_fetch_seconds_ = fetches_fail ? std::min(failed_fetch_seconds_ + 1, kOldFailureSeconds) : 0;
+  if (!is_incident || !fetches_fail) is_fetch_failure_new_ = failed_fetch_seconds_ < kOldFailureSeconds;
   if (is_incident != is_incident_) {
     is_incident_ = is_incident;
     // The first probe fails a few seconds after the fault.
@@ -47,6 +54,11 @@ void ClientEvidence::record(const ClientTraffic& totals, bool is_incident) {
       family.connectivity = wire::Connectivity::kGood;
     }
   }
+}
+
+bool ClientEvidence::do_clients_suffer() const {
+  return std::ranges::count(families_, wire::Connectivity::kClientsLosePackets, &Family::connectivity) > 0 ||
+         (have_clients_vanished() && std::popcount(busy_seconds_ & 0x3ffU) <= 1);
 }
 
 // One busy second proves nothing, because the requests of lost clients are counted when they time out.

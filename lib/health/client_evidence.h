@@ -13,7 +13,18 @@ struct ClientTraffic {
   std::uint64_t requests = 0;
   wire::ByFamily<std::uint64_t> sampled = {};  // samples of TCP connections that have sent data
   wire::ByFamily<std::uint64_t> lossy = {};    // those that have retransmitted at least 5 % of it
+  std::uint64_t origin_answers = 0, origin_failures = 0;
 };
+
+enum class Isolation : std::uint8_t {
+  kNone,
+  kIsolated,       // probes fail, and so do the origins
+  kClientsSuffer,  // the clients also lose packets or have gone, so the fault is here
+};
+// Returns true if an edge's isolation is its own fault. Regions whose probes still arrive are alive.
+inline bool is_stranded(Isolation isolation, bool is_probed_by_edges) {
+  return isolation >= (is_probed_by_edges ? Isolation::kIsolated : Isolation::kClientsSuffer);
+}
 
 // Compares an edge's clients during an incident, in which its probes fail, with its clients before. Some
 // audiences always lose packets, so only a change counts.
@@ -27,6 +38,14 @@ class ClientEvidence {
   wire::Connectivity connectivity(std::size_t family) const { return families_[family].connectivity; }
   // Returns true if requests arrived steadily until the incident, and have stopped.
   bool have_clients_vanished() const;
+  // Returns true if clients lose packets, or have stayed away for too long for a pause.
+  bool do_clients_suffer() const;
+  // Returns true if all fetches have failed since about the start of the incident, or since a later time.
+  bool have_fetches_failed() const {
+    return is_incident_ && failed_fetch_seconds_ >= 2 && is_fetch_failure_new_;
+  }
+  // Returns true if a client has ever used the family, so that the machine has a route for it.
+  bool has_served(std::size_t family) const { return !window_.empty() && window_.back().sampled[family] > 0; }
 
  private:
   struct Family {
@@ -38,6 +57,8 @@ class ClientEvidence {
   wire::ByFamily<Family> families_ = {};
   std::uint16_t busy_seconds_ = 0;  // one bit for each second with requests, the newest in the lowest bit
   bool was_busy_ = false;
+  int failed_fetch_seconds_ = 0;  // since the first failure that no answer has followed
+  bool is_fetch_failure_new_ = true;
   bool is_incident_ = false;
 };
 

@@ -28,7 +28,7 @@ void ProbeState::record_probe(const ProbeResult& probe) {
   std::string failure = describe_failure(probe);
   const bool is_good = failure.empty();
   has_probed_ = true;
-  if (is_good || probe.status >= 500)
+  if (is_good || probe.status >= 500 || probe.has_reached_edge)
     path_.record_answer(probe.latency_ms);
   else
     path_.record_loss();

@@ -24,6 +24,8 @@ struct ProbeResult {
   int status = 0;  // HTTP status; 0 if there was no response
   std::int64_t latency_ms = 0;
   std::string why = {};  // reason why there was no response
+  bool has_reached_edge =
+      false;  // true if an edge without a configuration answered, which counts as no response
 };
 
 // The health state of one address, derived from one observer's probes. The address is marked ill or dead once
@@ -53,6 +55,8 @@ class ProbeState {
   }
   // Returns true if each of the last `rise` + kSteadyProbes probes got a response, with any status.
   bool is_consistently_responding() const;
+  // Returns true if one of the last 64 probes since the last recovery got no response.
+  bool has_lost_probes() const { return silent_ != 0; }
   // Returns true if the address has recovered from a spell of kIll to kUp, but is_stably_healthy() does not
   // hold yet.
   bool has_just_recovered() const {

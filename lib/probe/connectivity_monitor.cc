@@ -15,8 +15,10 @@ using ProbedRegions = std::span<const health::RegionProbeResults>;
 constexpr std::int64_t kTicksPerSecond = 4;
 // An incident outlasts its last failed probe, so that sporadic losses belong to one incident.
 constexpr std::int64_t kIncidentTailTicks = 8 * kTicksPerSecond;
-// After this part of an incident, origins are checked only once a second.
+// From this time after a new failure, origins are checked only once a second.
 constexpr std::int64_t kFastCheckTicks = 60 * kTicksPerSecond;
+// Origins may log padding. From this time after a new failure, one check in this time has it.
+constexpr std::int64_t kPaddingTicks = 10 * kTicksPerSecond;
 constexpr int kMinCleanConnects = 12;
 // Latencies that tell the observer's location from others. A probe takes two or three round trips.
 constexpr std::int64_t kMaxLocalConnectMs = 3, kMaxLocalProbeMs = 15, kMinRemoteProbeMs = 30;
@@ -53,32 +55,62 @@ bool is_local_origin(const OriginReachabilityCheck::Origin& origin, ProbedRegion
   return network.contains(origin.source) && regions_in(network, regions).size() < regions.size();
 }
 
-// Judges an observer that has never reached an origin. Either the fault is older than the process, which has
-// then never reached another region. Or a firewall admits only edges, and those that answer must tell.
-bool seems_isolated(ProbedRegions regions, const std::optional<std::string>& location) {
-  int others = 0, ever_reached = 0, answering = 0, isolated = 0;
-  for (const health::RegionProbeResults& region : regions) {
-    others += region.region != location ? 1 : 0;
-    ever_reached += region.region != location && min_probe_ms(region) ? 1 : 0;
-    for (const health::AddressProbeResults& address : region.addresses) {
-      answering += address.probes->was_last_probe_answered() ? 1 : 0;
-      isolated += address.is_isolated && location.value_or(region.region) == region.region ? 1 : 0;
-    }
-  }
-  return (others > 0 && ever_reached == 0) || 2 * isolated > answering;
+bool reaches_other_region(ProbedRegions regions, const health::RegionProbeResults& own) {
+  const auto is_steady = [](const auto& each) {
+    return each.probes->path().state() == wire::PathState::kSteady;
+  };
+  return std::ranges::any_of(regions, [&](const health::RegionProbeResults& each) {
+    return &each != &own && std::ranges::any_of(each.addresses, is_steady);
+  });
 }
 
-// Returns true if probes fail, and too few regions answer to prove the observer's network.
-bool needs_other_references(ProbedRegions regions) {
+// Returns true if the observer reaches only the edges next to it, and most of them are isolated. Edges know
+// more, because they fetch real responses, and firewalls admit them to the origins.
+bool shares_isolation(ProbedRegions regions, const std::optional<std::string>& location) {
+  return std::ranges::any_of(regions, [&](const health::RegionProbeResults& region) {
+    int lead = 0;
+    for (const health::AddressProbeResults& address : region.addresses)
+      lead += address.is_isolated ? 1 : address.probes->was_last_probe_answered() ? -1 : 0;
+    return lead > 0 && location.value_or(region.region) == region.region &&
+           !reaches_other_region(regions, region);
+  });
+}
+
+bool has_never_reached_others(ProbedRegions regions, const std::optional<std::string>& location) {
+  const auto is_other = [&](const health::RegionProbeResults& each) { return each.region != location; };
+  return std::ranges::any_of(regions, is_other) && std::ranges::none_of(regions, [&](const auto& each) {
+           return is_other(each) && min_probe_ms(each);
+         });
+}
+
+// Each loss takes as many further connections to outweigh as the proof takes.
+bool is_proven(const health::PathHistory& path) {
+  return path.attempts() >= kMinCleanConnects * (1 + path.losses());
+}
+bool is_lost(const OriginReachabilityCheck::Origin* origin) {
+  return origin->path.losses() > 0 && !is_proven(origin->path);
+}
+
+// Returns true if the only other region also has the origins. It may then be the one that refuses
+// connections.
+bool is_one_location_lost(const OriginReachabilityCheck& check, ProbedRegions regions) {
+  const std::vector<const OriginReachabilityCheck::Origin*> origins = check.references();
+  return regions.size() == 1 && !origins.empty() && std::ranges::none_of(origins, [&](const auto* each) {
+           return regions_in(routed_network_of(each->address), regions).empty();
+         });
+}
+
+// Returns the number of regions whose probes fail, or 0 if enough others answer to prove the observer's
+// network.
+int count_unexplained_failures(ProbedRegions regions, health::AddressFamily unusable) {
   constexpr int kEnoughRegions = 3;
-  const health::AddressFamily unusable = health::find_unusable_address_family(regions);
   int steady = 0, troubled = 0;
   for (const health::RegionProbeResults& region : regions) {
     const wire::PathState worst = std::ranges::max(health::summarize_paths(region, unusable));
     steady += worst == wire::PathState::kSteady ? 1 : 0;
     troubled += worst > wire::PathState::kSteady ? 1 : 0;
   }
-  return troubled > 0 && steady < kEnoughRegions;
+  return steady < kEnoughRegions ? troubled : 0;
 }
 
 }  // namespace
@@ -101,46 +133,58 @@ void ConnectivityMonitor::update() {
   timer_.arm(1000 / kTicksPerSecond);
   const Regions regions = parts_.probe_results();
   const bool is_full_second = ++ticks_ % kTicksPerSecond == 0;
-  if (needs_other_references(regions)) {
-    if (ticks_ >= incident_end_tick_) {
-      incident_start_tick_ = ticks_;
-      origins_.clear_attempts();
-    }
+  const int failures = count_unexplained_failures(regions, unusable_family(regions));
+  if (failures > std::exchange(failures_, failures)) new_failure_tick_ = ticks_;
+  if (failures > 0) {
+    if (ticks_ >= incident_end_tick_) origins_.clear_attempts();
     incident_end_tick_ = ticks_ + kIncidentTailTicks;
   }
   const bool is_incident = ticks_ < incident_end_tick_;
   if (!regions.empty()) origins_.discover_if_due();
-  if (is_incident && (is_full_second || ticks_ - incident_start_tick_ < kFastCheckTicks)) origins_.check();
+  const std::int64_t age_ticks = ticks_ - new_failure_tick_;
+  if (is_incident && (is_full_second || age_ticks < kFastCheckTicks))
+    origins_.check(age_ticks < kPaddingTicks || ticks_ % kPaddingTicks == 0);
   if (is_full_second && parts_.client_traffic) clients_.record(parts_.client_traffic(), is_incident);
   wire::ObserverNetwork network;
   network.location = is_full_second ? infer_location(regions) : network_.location;
-  network.connectivity =
-      is_incident ? assess_connectivity(regions)
-                  : wire::ByFamily<Connectivity>{clients_.connectivity(0), clients_.connectivity(1)};
-  if (std::exchange(network_, network) != network) parts_.changed();
+  if (is_incident) network.connectivity = rate_by_origins(regions);
+  // An observer that has never reached anything has a fault that is older than its process.
+  if (ticks_ >= kTicksPerSecond && origins_.has_origins() && origins_.references().empty() &&
+      has_never_reached_others(regions, network.location))
+    network.connectivity.fill(Connectivity::kIsolated);
+  health::Isolation isolation = health::Isolation::kNone;
+  if (std::ranges::max(network.connectivity) == Connectivity::kIsolated) {
+    if (!is_one_location_lost(origins_, regions)) isolation = health::Isolation::kIsolated;
+    if (clients_.do_clients_suffer()) isolation = health::Isolation::kClientsSuffer;
+  }
+  // Satisfied clients do not outweigh lost origins: outgoing connections can fail alone.
+  for (std::size_t family = 0; family < network.connectivity.size(); ++family) {
+    Connectivity& rating = network.connectivity[family];
+    const Connectivity by_clients = clients_.connectivity(family);
+    if (by_clients == Connectivity::kClientsLosePackets) rating = by_clients;
+    if (rating == Connectivity::kUnknown)
+      rating = clients_.have_clients_vanished() ? Connectivity::kIsolated : by_clients;
+  }
+  const bool has_changed = network != network_ || isolation != isolation_;
+  network_ = std::move(network);
+  isolation_ = isolation;
+  if (has_changed) parts_.changed();
+}
+
+health::AddressFamily ConnectivityMonitor::unusable_family(const Regions& regions) const {
+  const health::AddressFamily family = health::find_unusable_address_family(regions);
+  return clients_.has_served(family == health::AddressFamily::kIpv6 ? 1 : 0) ? health::AddressFamily::kNone
+                                                                             : family;
 }
 
 std::vector<wire::AddressFault> ConnectivityMonitor::find_stranded_edges(
     const health::RegionProbeResults& region, const Regions& regions) const {
   std::vector<wire::AddressFault> faults;
-  // The edges must have had time to miss the probes of a region that has died.
-  constexpr std::int64_t kMinLosses = 20;
-  const auto is_recent = [](const auto* each) { return each->path.losses() < kMinLosses; };
-  if (std::ranges::max(network_.connectivity) != Connectivity::kIsolated ||
-      ticks_ - incident_start_tick_ < kMinLosses || std::ranges::any_of(origins_.references(), is_recent))
-    return faults;
-  for (const health::RegionProbeResults& other : regions) {
-    const auto is_up = [](const auto& each) { return each.probes->state() == wire::RegionHealthState::kUp; };
-    if (&other != &region && std::ranges::any_of(other.addresses, is_up)) return faults;
-  }
-  // If another region has the origin, that region may refuse all connections instead.
-  for (const OriginReachabilityCheck::Origin* origin : origins_.references()) {
-    if (regions_in(routed_network_of(origin->address), regions).size() == 1) return faults;
-  }
+  if (isolation_ == health::Isolation::kNone || reaches_other_region(regions, region)) return faults;
   for (const health::AddressProbeResults& address : region.addresses) {
-    if (address.is_isolated && address.is_observed && !address.host.empty())
-      faults.push_back(
-          {address.host, "", wire::AddressFaultState::kFailing, "the edge can open no connections"});
+    if (address.is_stranded && !address.host.empty())
+      faults.push_back({address.host, "", wire::AddressFaultState::kFailing,
+                        "the edge reaches no origin and no other region"});
   }
   return faults;
 }
@@ -164,36 +208,27 @@ std::optional<std::string> ConnectivityMonitor::infer_location(const Regions& re
   return min_probe_ms(*nearest) <= kMaxLocalProbeMs ? std::optional(nearest->region) : std::nullopt;
 }
 
-wire::ByFamily<Connectivity> ConnectivityMonitor::assess_connectivity(const Regions& regions) const {
+wire::ByFamily<Connectivity> ConnectivityMonitor::rate_by_origins(const Regions& regions) const {
+  const std::vector<const OriginReachabilityCheck::Origin*> origins = origins_.references();
+  if (clients_.have_fetches_failed() ||
+      (!parts_.client_traffic && shares_isolation(regions, network_.location)))
+    return {Connectivity::kIsolated, Connectivity::kIsolated};
   // The best origin counts, because any one of them may have failed by itself.
-  wire::ByFamily<std::optional<Connectivity>> by_origins;
-  const bool is_any_lost =
-      std::ranges::any_of(origins_.references(), [](const auto* each) { return each->path.losses() >= 2; });
-  for (const OriginReachabilityCheck::Origin* origin : origins_.references()) {
+  wire::ByFamily<std::optional<Connectivity>> best;
+  for (const OriginReachabilityCheck::Origin* origin : origins) {
     const health::PathHistory& path = origin->path;
-    const bool may_be_local = is_any_lost && path.min_latency_ms() <= kMaxLocalConnectMs;
-    const bool is_proof = !may_be_local && path.losses() == 0 && path.attempts() >= kMinCleanConnects &&
-                          !is_local_origin(*origin, regions);
-    const Connectivity found = path.losses() >= 2 ? Connectivity::kIsolated
-                               : is_proof         ? Connectivity::kGood
-                                                  : Connectivity::kUnknown;
-    std::optional<Connectivity>& best = by_origins[origin->address.family() == AF_INET6 ? 1 : 0];
-    best = std::max(found, best.value_or(found));
+    const bool may_be_local =
+        path.min_latency_ms() <= kMaxLocalConnectMs && std::ranges::any_of(origins, is_lost);
+    const bool is_proof = !may_be_local && is_proven(path) && !is_local_origin(*origin, regions);
+    std::optional<Connectivity>& rating = best[origin->address.family() == AF_INET6 ? 1 : 0];
+    rating = std::max(rating, std::optional(is_lost(origin) ? Connectivity::kIsolated
+                                            : is_proof      ? Connectivity::kGood
+                                                            : Connectivity::kUnknown));
   }
-  if (origins_.has_origins() && origins_.references().empty() && seems_isolated(regions, network_.location))
-    by_origins[0] = Connectivity::kIsolated;
-  wire::ByFamily<Connectivity> result = {};
-  for (std::size_t family = 0; family < result.size(); ++family) {
-    const Connectivity other = by_origins[1 - family].value_or(Connectivity::kUnknown);
-    const Connectivity by_clients = clients_.connectivity(family);
-    // Satisfied clients do not outweigh lost origins: outgoing connections can fail alone.
-    result[family] = by_origins[family].value_or(std::min(other, Connectivity::kUnknown));
-    if (by_clients == Connectivity::kClientsLosePackets)
-      result[family] = by_clients;
-    else if (result[family] == Connectivity::kUnknown)
-      result[family] = clients_.have_clients_vanished() ? Connectivity::kIsolated : by_clients;
-  }
-  return result;
+  // A family without origins shares the isolation of the other, but not its proof.
+  const Connectivity shared =
+      std::min(std::max(best[0], best[1]).value_or(Connectivity::kUnknown), Connectivity::kUnknown);
+  return {best[0].value_or(shared), best[1].value_or(shared)};
 }
 
 }  // namespace meridian::probe

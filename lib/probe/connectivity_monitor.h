@@ -31,8 +31,11 @@ class ConnectivityMonitor {
   const wire::ObserverNetwork& network() const { return network_; }
 
   using Regions = std::vector<health::RegionProbeResults>;
-  // Returns the edges that have lost their egress together with this observer, which therefore hears no other
-  // witness. They reach no origin and no region, but other regions still probe them, and so are alive.
+  health::Isolation isolation() const { return isolation_; }
+  // Returns the family for which this machine seems to have no route.
+  health::AddressFamily unusable_family(const Regions& regions) const;
+  // Returns the edges that are isolated together with this observer, which therefore hears no other witness,
+  // and that know the fault to be theirs.
   // `region` is an element of `regions`.
   std::vector<wire::AddressFault> find_stranded_edges(const health::RegionProbeResults& region,
                                                       const Regions& regions) const;
@@ -40,15 +43,17 @@ class ConnectivityMonitor {
  private:
   void update();
   std::optional<std::string> infer_location(const Regions& regions) const;
-  wire::ByFamily<wire::Connectivity> assess_connectivity(const Regions& regions) const;
+  wire::ByFamily<wire::Connectivity> rate_by_origins(const Regions& regions) const;
 
   const Dependencies parts_;
   std::vector<SocketAddress> own_addresses_;
   OriginReachabilityCheck origins_;
   health::ClientEvidence clients_;
   wire::ObserverNetwork network_;
+  health::Isolation isolation_ = health::Isolation::kNone;
   std::int64_t ticks_ = 0;
-  std::int64_t incident_start_tick_ = 0;
+  int failures_ = 0;  // regions whose probes fail
+  std::int64_t new_failure_tick_ = 0;
   std::int64_t incident_end_tick_ = 0;
   Timer timer_;
 };

@@ -111,6 +111,9 @@ void ObserverThread::publish_results() {
     const wire::ObserverNetwork network =
         observer_ == nullptr ? wire::ObserverNetwork() : observer_->network();
     has_changed = std::exchange(network_, network) != network || has_changed;
+    const health::Isolation isolation =
+        observer_ == nullptr ? health::Isolation::kNone : observer_->isolation();
+    has_changed = std::exchange(isolation_, isolation) != isolation || has_changed;
   }
   if (has_changed) parts_.changed();
 }
@@ -120,8 +123,9 @@ std::optional<std::vector<RegionHealthObserver::RegionStatus>> ObserverThread::r
   return is_on_ ? std::optional(region_statuses_) : std::nullopt;
 }
 
-bool ObserverThread::is_isolated() const {
-  return std::ranges::max(network().connectivity) < wire::Connectivity::kUnknown;
+health::Isolation ObserverThread::isolation() const {
+  MutexLock lock(mutex_);
+  return isolation_;
 }
 
 wire::ObserverNetwork ObserverThread::network() const {

@@ -57,7 +57,7 @@ class ObserverThread {
   // Returns the latest results, or nullopt while probing is disabled. Thread-safe.
   std::optional<std::vector<RegionHealthObserver::RegionStatus>> region_statuses() const EXCLUDES(mutex_);
   wire::ObserverNetwork network() const EXCLUDES(mutex_);
-  bool is_isolated() const EXCLUDES(mutex_);
+  health::Isolation isolation() const EXCLUDES(mutex_);
   // Returns the observations and the network for an edge's report, or nullopt while probing is disabled.
   std::optional<wire::ObserverHealthReport> health_view() const EXCLUDES(mutex_);
   // Joins the thread; no callbacks run afterwards. Call on the main thread.
@@ -80,6 +80,7 @@ class ObserverThread {
   bool is_on_ GUARDED_BY(mutex_) = false;
   std::vector<RegionHealthObserver::RegionStatus> region_statuses_ GUARDED_BY(mutex_);
   wire::ObserverNetwork network_ GUARDED_BY(mutex_);
+  health::Isolation isolation_ GUARDED_BY(mutex_) = health::Isolation::kNone;
   bool has_loop_ GUARDED_BY(mutex_) = false;
   // True if a configuration update has been posted to the thread but not yet applied.
   bool has_pending_config_ GUARDED_BY(mutex_) = false;

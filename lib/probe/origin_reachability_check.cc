@@ -39,12 +39,12 @@ void OriginReachabilityCheck::discover_if_due() {
   if (references_.size() == kMaxReferences || loop_.now_ms() < next_discovery_ms_) return;
   next_discovery_ms_ = loop_.now_ms() + discovery_pauses_.next_ms();
   for (const std::string& url : urls_) {
-    if (!references_.contains(url)) try_connect(url);
+    if (!references_.contains(url)) try_connect(url, false);
   }
 }
 
-void OriginReachabilityCheck::check() {
-  for (const auto& [url, origin] : references_) try_connect(url);
+void OriginReachabilityCheck::check(bool sends_padding) {
+  for (const auto& [url, origin] : references_) try_connect(url, sends_padding || origin.path.losses() > 0);
 }
 
 void OriginReachabilityCheck::clear_attempts() {
@@ -58,7 +58,7 @@ std::vector<const OriginReachabilityCheck::Origin*> OriginReachabilityCheck::ref
   return all;
 }
 
-void OriginReachabilityCheck::try_connect(const std::string& url) {
+void OriginReachabilityCheck::try_connect(const std::string& url, bool sends_padding) {
   constexpr std::size_t kMaxAttempts = 32;
   const Server server = parse_origin_url(url);
   if (server.host.empty()) return;
@@ -67,20 +67,46 @@ void OriginReachabilityCheck::try_connect(const std::string& url) {
   if (attempts_.size() >= kMaxAttempts) return record_result(url, nullptr, 0);
   Attempt& attempt = attempts_.emplace_back(Attempt{resolver_});
   // The name is resolved first, so that the latency excludes the lookup.
-  const auto connect = [this, &attempt, url, server](const Result<std::vector<SocketAddress>>& found) {
+  const auto connect = [this, &attempt, url, server,
+                        sends_padding](const Result<std::vector<SocketAddress>>& found) {
     attempt.is_done = !found || found->empty();
     if (attempt.is_done) return record_result(url, nullptr, 0);
     ConnectOptions options;
     options.timeout_ms = kTimeoutMs;
-    const auto done = [this, &attempt, url,
-                       began_ms = loop_.clock().mono_ms()](const Result<std::unique_ptr<Stream>>& stream) {
-      attempt.is_done = true;
-      record_result(url, stream ? stream->get() : nullptr, loop_.clock().mono_ms() - began_ms);
+    const auto done = [this, &attempt, url, sends_padding,
+                       began_ms = loop_.clock().mono_ms()](Result<std::unique_ptr<Stream>> stream) {
+      const std::int64_t latency_ms = loop_.clock().mono_ms() - began_ms;
+      attempt.is_done = !stream || !sends_padding;
+      if (attempt.is_done) return record_result(url, stream ? stream->get() : nullptr, latency_ms);
+      attempt.stream = *std::move(stream);
+      send_padding(attempt, url, latency_ms);
     };
     attempt.connecting =
         connect_to_host(loop_, *attempt.resolver, {server.host, server.port}, options, unanswered_, done);
   };
   attempt.resolving = resolver_->resolve(server.host, server.port, connect);
+}
+
+// A handshake also passes a path that drops full packets. The origin's kernel acknowledges the padding, so a
+// busy app does not fail the check. To the app, it is empty lines before a request, or an unfinished TLS
+// record.
+void OriginReachabilityCheck::send_padding(Attempt& attempt, const std::string& url,
+                                           std::int64_t latency_ms) {
+  // Two full segments are acknowledged without delay. The wait ends before a retransmission.
+  constexpr std::size_t kPaddingBytes = 3000;
+  constexpr std::int64_t kJitterMs = 150;
+  std::string padding = url.starts_with("https") ? "\x16\x03\x01\x10\x01" : "";
+  while (padding.size() < kPaddingBytes) padding += "\r\n";
+  const iovec part{padding.data(), padding.size()};
+  attempt.stream->write(&part, 1);
+  attempt.acknowledgement = std::make_unique<Timer>(loop_, [this, &attempt, url, latency_ms] {
+    const std::unique_ptr<Stream> stream = std::move(attempt.stream);
+    const bool has_arrived = stream->unacked_bytes() < kPaddingBytes || stream->is_unfit_for_reuse();
+    if (!has_arrived) stream->reset_on_close();
+    attempt.is_done = true;
+    record_result(url, has_arrived ? stream.get() : nullptr, latency_ms);
+  });
+  attempt.acknowledgement->arm(latency_ms + kJitterMs);
 }
 
 void OriginReachabilityCheck::record_result(const std::string& url, const Stream* stream,

@@ -15,8 +15,8 @@
 
 namespace meridian::probe {
 
-// Tests an observer's network with TCP connections to origins, on which it sends nothing. Only an origin that
-// has accepted one is a reference, because a firewall may admit only edges. Runs on one loop.
+// Tests an observer's network with TCP connections to origins, on which it sends no request. Only an origin
+// that has accepted one is a reference, because a firewall may admit only edges. Runs on one loop.
 class OriginReachabilityCheck {
  public:
   // Shorter than the kernel's wait for a lost SYN, so that every lost packet shows.
@@ -46,8 +46,9 @@ class OriginReachabilityCheck {
                  std::int64_t slow_ms);
   // Tries the origins that have never answered, with backoff, until there are enough references.
   void discover_if_due();
-  // Connects once to each reference.
-  void check();
+  // Connects once to each reference. With `sends_padding`, or after a loss, the origin must also acknowledge
+  // a full packet.
+  void check(bool sends_padding = false);
   void clear_attempts();
   bool has_origins() const { return !urls_.empty(); }
   // The result is valid until the next call of configure().
@@ -58,9 +59,12 @@ class OriginReachabilityCheck {
     std::shared_ptr<Resolver> resolver;
     std::unique_ptr<AsyncOperation> resolving = {};
     std::unique_ptr<AsyncOperation> connecting = {};
+    std::unique_ptr<Stream> stream = {};
+    std::unique_ptr<Timer> acknowledgement = {};
     bool is_done = false;
   };
-  void try_connect(const std::string& url);
+  void try_connect(const std::string& url, bool sends_padding);
+  void send_padding(Attempt& attempt, const std::string& url, std::int64_t latency_ms);
   // `stream` is nullptr after a failure.
   void record_result(const std::string& url, const Stream* stream, std::int64_t latency_ms);
 

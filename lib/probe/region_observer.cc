@@ -169,7 +169,7 @@ std::vector<health::RegionProbeResults> RegionHealthObserver::probe_results() co
 
 std::vector<RegionHealthObserver::RegionStatus> RegionHealthObserver::region_statuses() const {
   const std::vector<health::RegionProbeResults> regions = probe_results();
-  const health::AddressFamily unusable = health::find_unusable_address_family(regions);
+  const health::AddressFamily unusable = connectivity_.unusable_family(regions);
   std::vector<RegionStatus> seen;
   for (const health::RegionProbeResults& readings : regions) {
     const RegionProbers& watches = probers_by_region_.find(readings.region)->second;

@@ -70,6 +70,7 @@ class RegionHealthObserver {
   // Returns the status of every region that has probe results, sorted by name.
   std::vector<RegionStatus> region_statuses() const;
   const wire::ObserverNetwork& network() const { return connectivity_.network(); }
+  health::Isolation isolation() const { return connectivity_.isolation(); }
 
  private:
   struct RegionProbers {

@@ -21,7 +21,8 @@ struct RegionProber::Target {
   bool is_evidence = true;  // false if the last probe says nothing about the edges behind the URL
   bool is_required = false;
   bool is_isolated = false;
-  bool is_observed = false;
+  std::int64_t stranded_ms = 0;  // for how long the responses have said so
+  std::int64_t unstranded_at_ms = 0;
   bool accepts_padding = true;
   unsigned small_left = 0;  // small probes before the next large one
   unsigned large_left = 1;  // large probes that must be answered before small ones resume
@@ -115,7 +116,8 @@ void RegionProber::on_response(Target& target, const PeriodicProber::Response& r
   if (is_starting &&
       context_.loop.clock().mono_ms() - target.added_ms < context_.rules.fall * context_.rules.timeout_ms)
     return;
-  if (!answer.absence.empty()) probe = {0, probe.latency_ms, url + ": " + answer.absence};
+  if (!answer.absence.empty())
+    probe = {0, probe.latency_ms, url + ": " + answer.absence, probe.status == 503};
   // An older edge does not list its hosts.
   if (probe.status == 200 && target.small_left == 0 && !answer.hosts)
     answer.hosts.emplace().add_all_patterns();
@@ -131,8 +133,10 @@ void RegionProber::on_response(Target& target, const PeriodicProber::Response& r
   ++(is_good ? counts_.answered : probe.status == 0 ? counts_.silent : counts_.failed);
   const bool was_in_doubt = target.probes.do_probes_contradict_state();
   target.probes.record_probe(probe);
-  has_ever_succeeded_ = has_ever_succeeded_ || target.probes.has_ever_succeeded();
-  target.is_observed = response.condition.is_observed;
+  has_ever_succeeded_ = has_ever_succeeded_ || target.probes.has_ever_succeeded() || probe.has_reached_edge;
+  const std::int64_t now_ms = context_.loop.clock().mono_ms();
+  if (!response.condition.is_stranded) target.unstranded_at_ms = now_ms;
+  target.stranded_ms = now_ms - std::max(target.unstranded_at_ms, target.added_ms);
   target.is_isolated = response.condition.is_isolated;
   if (probe.status != 0) target.is_draining = response.condition.is_draining;
   // Probe the other addresses early, to see whether the change affects the whole region.
@@ -159,11 +163,13 @@ std::optional<RegionProber::BlockedQuicPort> RegionProber::blocked_quic_port() c
 }
 
 std::vector<health::AddressProbeResults> RegionProber::address_probe_results() const {
+  // An edge needs time to miss the probes of a region that has died.
+  constexpr std::int64_t kMinStrandedMs = 6000;
   std::vector<health::AddressProbeResults> readings;
   for (const auto& target : targets_) {
     if (target->is_evidence)
       readings.push_back({target->host, &target->probes, target->is_draining, target->is_required,
-                          target->is_isolated, target->is_observed});
+                          target->is_isolated, target->stranded_ms >= kMinStrandedMs});
   }
   return readings;
 }

@@ -87,7 +87,8 @@ std::optional<std::string> SiteFaultCheck::failure_reason(const PeriodicProber::
   const health::ProbeResult& probe = response.probe;
   if (probe.status == 0) return "no answer: " + probe.why;
   const bool must_succeed = site_.must_path_succeed && !should_use_random_path() && !response.is_local;
-  if (probe.status >= (must_succeed ? 400 : 500)) return "status " + std::to_string(probe.status);
+  if (probe.status >= (must_succeed ? 400 : 500) || probe.status == 421)
+    return "status " + std::to_string(probe.status);
   if (should_use_random_path()) return "";
   cached_in_a_row_ = response.is_cached ? cached_in_a_row_ + 1 : 0;
   return response.is_cached ? std::nullopt : std::optional<std::string>("");

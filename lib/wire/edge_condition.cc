@@ -12,7 +12,7 @@ std::string serialize(const EdgeHealthHeader& condition) {
   if (condition.is_draining) add("draining");
   if (condition.is_detached) add("detached");
   if (condition.is_isolated) add("isolated");
-  if (condition.is_observed) add("observed");
+  if (condition.is_stranded) add("stranded");
   const auto hex = [](std::uint64_t token) {
     std::array<char, 16> digits{};
     return std::string(digits.data(),
@@ -31,7 +31,7 @@ EdgeHealthHeader parse_edge_condition(std::string_view text) {
     condition.is_draining = condition.is_draining || word == "draining";
     condition.is_detached = condition.is_detached || word == "detached";
     condition.is_isolated = condition.is_isolated || word == "isolated";
-    condition.is_observed = condition.is_observed || word == "observed";
+    condition.is_stranded = condition.is_stranded || word == "stranded";
     const bool is_tls = word.starts_with("tls=");
     if (is_tls) word.remove_prefix(4);
     std::uint64_t token = 0;

@@ -21,8 +21,9 @@ struct EdgeHealthHeader {
       failing_sites;         // hashes (config::site_host_hash) of sites with many 5xx responses
   bool is_detached = false;  // true if no control plane keeps the edge's configuration up to date now
   std::uint64_t uncertified_host = 0;  // hash of a host whose client has just got no valid certificate, or 0
-  bool is_isolated = false;            // true if the edge finds its own network impaired
-  bool is_observed = false;  // true if the edge is isolated, but edges of other regions still probe it
+  bool is_isolated = false;            // true if the edge's probes fail, and its origins too
+  // True if the isolation is the edge's own fault: other regions still probe it, or its clients suffer.
+  bool is_stranded = false;
   bool operator==(const EdgeHealthHeader&) const = default;
 };
 

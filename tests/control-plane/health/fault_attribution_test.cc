@@ -37,8 +37,10 @@ TEST(FaultAttribution, OfTwoRegionsThatFailEachOtherOnlyTheWorseIsBlamed) {
         const std::vector reports = {rated_edge("eu", eu, {probe_of("us", path)}),
                                      rated_edge("us", us, {probe_of("eu", path)})};
         const VoteTally count = HealthVoteCounter(reports).tally_votes_on_region("us");
-        const bool is_proven = us < eu && (us == Rating::kClientsLosePackets ||
-                                           (us == Rating::kIsolated && eu == Rating::kGood));
+        const bool is_proven =
+            us < eu &&
+            ((us == Rating::kClientsLosePackets && (eu != Rating::kIsolated || path == Path::kLossy)) ||
+             (us == Rating::kIsolated && eu == Rating::kGood));
         EXPECT_EQ(count.finds_failure(), is_proven);
         EXPECT_TRUE(eu != us || eu == Rating::kClientsLosePackets || !count.doubt.empty());
       }

@@ -66,8 +66,20 @@ class ModelStream final : public Stream {
     for (int i = 0; i < count; ++i)
       bytes.append(static_cast<const char*>(parts[i].iov_base), parts[i].iov_len);
     const std::size_t size = bytes.size();
+    written_ms_ = connection_->network.now_ms();
+    written_bytes_ = size;
     if (size != 0) transmit(connection_, side_, std::move(bytes));
     return {IoResult::Kind::kOk, size};
+  }
+  // Draws the fate of the first segment of the last write, and of its acknowledgement.
+  std::size_t unacked_bytes() const override {
+    if (side_ == Sender::kServer) return 0;
+    TransportModel& transport = connection_->network.transport();
+    const Flow& flow = connection_->flow;
+    const std::size_t bytes = std::min(written_bytes_, kSegmentBytes) + kSmallPacketBytes;
+    const std::int64_t arrival_ms = transport.send_packet(flow, side_, bytes, written_ms_);
+    const std::int64_t ack_ms = transport.send_packet(flow, Sender::kServer, kSmallPacketBytes, arrival_ms);
+    return ack_ms <= connection_->network.now_ms() ? 0 : written_bytes_;
   }
   void shutdown_write() override { transmit(connection_, side_, {}); }
   void reset_on_close() override {}
@@ -97,7 +109,8 @@ class ModelStream final : public Stream {
   const SocketAddress peer_;
   StreamHandler* handler_ = nullptr;
   std::string input_;
-  std::size_t offset_ = 0;
+  std::size_t offset_ = 0, written_bytes_ = 0;
+  std::int64_t written_ms_ = 0;
   bool has_ended_ = false, wants_read_ = false, wants_write_ = false;
   DeferredCall notify_;
   DestructionGuard guard_;
@@ -114,6 +127,7 @@ void transmit(const std::shared_ptr<Connection>& connection, Sender sender, std:
     if (to.stream != nullptr) return to.stream->receive(std::move(bytes));
     const Flow& flow = connection->flow;
     if (sender == Sender::kServer || network.truth().state_of(flow.server) == ProgramState::kHung) return;
+    if (flow.server == network.fleet().origin) return;  // it waits for a request
     const auto& respond = network.listener(flow.server).respond;
     std::string response = respond ? respond(flow, bytes) : std::string();
     // The head of a long response arrives before its end.

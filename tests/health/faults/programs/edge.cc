@@ -60,10 +60,10 @@ class Edge final : public Program {
     if (request.find(probe::kHealthProbeHost) != std::string_view::npos) {
       const std::string_view target = request.substr(4, request.find(" HTTP/") - 4);
       wire::EdgeHealthHeader condition = condition_;
-      condition.is_isolated = observer_.is_isolated();
+      condition.is_isolated = observer_.isolation() != health::Isolation::kNone;
       if (request.find("meridian-edge") != std::string_view::npos)
         observed_until_ms_ = network_.now_ms() + 3000;
-      condition.is_observed = condition.is_isolated && network_.now_ms() < observed_until_ms_;
+      condition.is_stranded = is_stranded(observer_.isolation(), network_.now_ms() < observed_until_ms_);
       condition.is_detached = std::ranges::none_of(links_, &ControlLink::has_succeeded);
       return response(document_ != nullptr ? "200 OK" : "503 Service Unavailable",
                       "Meridian-Condition: " + serialize(condition) + "\r\n",
@@ -88,7 +88,8 @@ class Edge final : public Program {
       return;
     sample_clients(truth);
     const bool fails = truth.origin_fetch(host_) == Quality::kFailed;
-    ++(fails || !truth.connects({host_, fleet_.origin, kOriginPort}) ? origin_failures_ : origin_answers_);
+    ++(fails || !truth.connects({host_, fleet_.origin, kOriginPort}) ? traffic_.origin_failures
+                                                                     : traffic_.origin_answers);
     if (!fails) return;
     for (const auto& site : *document_->probes.sites)
       condition_.failing_sites.push_back(site.host_hashes.front());
@@ -105,6 +106,7 @@ class Edge final : public Program {
         };
         const double clean = std::pow(passes(Sender::kServer, kFullPacketBytes), 10) *
                              passes(Sender::kClient, kSmallPacketBytes);
+        if (passes(Sender::kClient, kFullPacketBytes) == 0) continue;  // the request never arrives
         ++traffic_.requests;
         ++traffic_.sampled[static_cast<std::size_t>(family)];
         if (static_cast<double>(machine_.dice().below(1000)) >= clean * 1000)
@@ -129,19 +131,12 @@ class Edge final : public Program {
     report.health_view = observer_.health_view();
     if (!report.health_view) return report;
     wire::ObserverHealthReport& view = *report.health_view;
-    view.reaches_origin =
-        origins_.sample_and_check_reachable(network_.now_ms(), origin_answers_, origin_failures_);
+    view.reaches_origin = origins_.sample_and_check_reachable(network_.now_ms(), traffic_.origin_answers,
+                                                              traffic_.origin_failures);
     view.next_report_within_ms = kReportIntervalMs;
     for (const ControlLink& link : links_) view.nodes += link.has_succeeded ? 1 : 0;
     if (is_tracing()) trace_view(view);
     return report;
-  }
-
-  void trace_view(const wire::ObserverHealthReport& view) {
-    std::string text;
-    wire::JsonWriter writer(text);
-    write(view, writer);
-    if (std::exchange(traced_view_, text) != text) trace("reports " + text);
   }
 
   void send_reports() {
@@ -179,10 +174,8 @@ class Edge final : public Program {
   std::vector<ControlLink> links_;
   wire::EdgeHealthHeader condition_;
   edge::OriginReachability origins_;
-  std::uint64_t origin_answers_ = 0, origin_failures_ = 0;
   health::ClientTraffic traffic_;
   std::int64_t observed_until_ms_ = 0;
-  std::string traced_view_;
   Timer tick_{*loop_, [this] { tick(); }};
   Timer report_soon_{*loop_, [this] { send_reports(); }};
   probe::ObserverThread observer_{{.program = "meridian-edge",

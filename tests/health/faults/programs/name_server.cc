@@ -31,6 +31,8 @@ class NameServer final : public Program {
              .on_own_view_changed =
                  [this] {
                    if (heartbeat_ != nullptr) heartbeat_->send_soon();
+                   if (!is_tracing()) return;
+                   if (const auto report = monitor_->health_report()) trace_view(report->view);
                  }})
             .value();
     const name_server::SavedControlPlaneState saved = name_server::read_saved_state(folder_).value();

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "lib/base/logger.h"
+#include "lib/wire/json.h"
 #include "lib/wire/report.h"
 #include "tests/health/faults/client_oracle.h"
 #include "tests/health/faults/faulty_network.h"
@@ -58,6 +59,12 @@ class Program {
   void trace(const std::string& line) const {
     if (is_tracing()) network_.world().tell(machine_.name() + ": " + line);
   }
+  void trace_view(const wire::ObserverHealthReport& view) {
+    std::string text;
+    wire::JsonWriter writer(text);
+    write(view, writer);
+    if (std::exchange(traced_view_, text) != text) trace("reports " + text);
+  }
   Logger logger() const {
     return [this](const std::string& line) { trace(line); };
   }
@@ -69,6 +76,9 @@ class Program {
   sim::Machine& machine_;
   const std::unique_ptr<StreamConnector> connector_;
   sim::SteppedLoop loop_;
+
+ private:
+  std::string traced_view_;
 };
 
 std::unique_ptr<Program> start_edge(Environment& environment, HostId host, sim::Machine& machine);
