@@ -22,7 +22,7 @@ constexpr std::int64_t kBeginMs = 5000;
 // MERIDIAN_SIM_SCHEDULES=5000 tries more of them.
 std::uint64_t schedules() {
   const char* const soak = std::getenv("MERIDIAN_SIM_SCHEDULES");
-  return soak != nullptr ? std::strtoull(soak, nullptr, 10) : meridian::test::rounds(50, 150);
+  return soak != nullptr ? std::strtoull(soak, nullptr, 10) : meridian::test::rounds(150);
 }
 
 std::string story(std::uint64_t seed, Fleet& fleet) {
