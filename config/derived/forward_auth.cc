@@ -38,8 +38,11 @@ bool ForwardAuthInputs::add(std::string_view entry) {
   if (colon == std::string_view::npos) return false;
   const std::string_view kind = entry.substr(0, colon), name = entry.substr(colon + 1);
   if (const std::size_t equals = name.find('='); kind == "header" && equals != std::string_view::npos) {
-    const auto& [header, value] = fixed_headers.emplace_back(name.substr(0, equals), name.substr(equals + 1));
-    return http::is_token(header) && !value.empty() && std::ranges::all_of(value, http::is_value_char);
+    const std::string_view header = name.substr(0, equals), value = name.substr(equals + 1);
+    if (!http::is_token(header) || value.empty() || !std::ranges::all_of(value, http::is_value_char))
+      return false;
+    fixed_headers.emplace_back(header, value);
+    return true;
   }
   if (!http::is_token(name)) return false;
   if (kind == "cookie") {

@@ -116,5 +116,11 @@ TEST(ForwardAuthConfig, RejectedFleetVersionClosesALocalSiteWithoutCallingItsUrl
   EXPECT_EQ(added.networks.size(), 1U);
 }
 
+TEST(ForwardAuthConfig, AMalformedFixedHeaderIsSkipped) {
+  const ForwardAuthInputs inputs =
+      make_forward_auth_inputs({"header:a\r=1", "header:b=1\r", "header:c=", "header:d=1"});
+  EXPECT_THAT(inputs.fixed_headers, testing::ElementsAre(testing::Pair("d", "1")));
+}
+
 }  // namespace
 }  // namespace meridian::config
