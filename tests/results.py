@@ -123,10 +123,17 @@ def counted(what, status, path):
         line("failed", 1, what, f"ended with status {status} and counted nothing")
         return
     counts = [int(n) for n in found.groups()]
-    reasons = {outcome: "; ".join(dict.fromkeys(re.findall(rf"^(?:{start}) *(.*)", "\n".join(lines), re.MULTILINE)))
-               for outcome, start in (("failed", "FAILED"), ("skipped", r"skipped:|SKIPPED \[\d+\] \S+"))}
-    for outcome, count in zip(("passed", "failed", "skipped"), counts):
-        line(outcome, count, what, reasons.get(outcome, ""))
+    text = "\n".join(lines)
+    line("passed", counts[0], what, "")
+    line("failed", counts[1], what, "; ".join(dict.fromkeys(re.findall(r"^FAILED *(.*)", text, re.MULTILINE))))
+    # A reason has its own count in pytest's report, or in the next line if it skips a whole part of the program.
+    counted_reasons = r"^SKIPPED \[(\d+)\] \S+ *(.*)|^skipped: *(.*)\n0 passed, 0 failed, (\d+) skipped$"
+    for found in re.finditer(counted_reasons, text, re.MULTILINE):
+        count = min(int(found[1] or found[4]), counts[2])
+        counts[2] -= count
+        line("skipped", count, what, found[2] or found[3])
+    others = re.findall(r"^skipped: *(.*)", re.sub(counted_reasons, "", text, flags=re.MULTILINE), re.MULTILINE)
+    line("skipped", counts[2], what, "; ".join(dict.fromkeys(others)))
     if status != 0 and counts[1] == 0:
         line("failed", 1, what, f"ended with status {status} though no case failed")
 

@@ -39,7 +39,8 @@ def test_summary_fits_a_screen_and_ends_with_the_failures(tmp_path, failures, re
 
 
 @pytest.mark.parametrize("status, output, expected", [
-    (0, "SKIPPED [1] a.py:3: no helm\nskipped: no helm\n0 passed, 0 failed, 2 skipped", "skipped\t2\tit\tno helm"),
+    (0, "SKIPPED [2] a.py:3: no helm\nskipped: no php\n0 passed, 0 failed, 3 skipped\nskipped: no node\n1 passed, 0 failed, 9 skipped",
+     "passed\t1\tit\t\nskipped\t2\tit\tno helm\nskipped\t3\tit\tno php\nskipped\t4\tit\tno node"),
     (1, "FAILED one\nFAILED two\n0 passed, 2 failed, 0 skipped", "failed\t2\tit\tone; two"),
     (1, "0 passed, 0 failed, 0 skipped", "failed\t1\tit\tended with status 1 though no case failed"),
     (0, "", "failed\t1\tit\tended with status 0 and counted nothing"),
