@@ -30,8 +30,11 @@ void ObserverRoutes::handle(RouteId route, const ApiRequest& request) {
   if (!port) return request.respond(problem_response(400, "invalid-request", port.error().context));
   roster_->record_registration(peer_ip, loop_.now_ms(), loop_.wall_ms());
   if (on_registration_) on_registration_();
+  probe::ObserverDiscoveryResponse group =
+      registry_.register_observer(request.call->peer(), *port, loop_.clock().mono_ms());
+  if (health_ != nullptr && group.refusal.empty()) group.served_regions = health_->served_regions();
   ApiResponse answer;
-  answer.body = serialize(registry_.register_observer(request.call->peer(), *port, loop_.clock().mono_ms()));
+  answer.body = serialize(group);
   request.respond(answer);
 }
 
@@ -44,7 +47,8 @@ void ObserverRoutes::record_heartbeat(const ApiRequest& request, const std::stri
   Result<wire::NameServerReport> report = wire::parse_name_server_report(request.call->body());
   if (!report) return request.respond(problem_response(400, "invalid-request", report.error().context));
   std::optional<wire::NameServerHealthReport> votes = std::exchange(report->health, std::nullopt);
-  if (votes && on_votes_ && registry_.is_allowed(request.call->peer())) on_votes_(*std::move(votes));
+  if (votes && health_ != nullptr && registry_.is_allowed(request.call->peer()))
+    health_->record_name_server_report(*std::move(votes));
   std::string server = peer_ip + " " + report->host;
   if (!report->listen.empty()) server.append(" ").append(report->listen.front());
   dns_challenges_.record_heartbeat(

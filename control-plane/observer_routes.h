@@ -8,6 +8,7 @@
 
 #include "control-plane/api/server/api_request.h"
 #include "control-plane/leader/dns_challenge_distributor.h"
+#include "control-plane/leader/health_controller.h"
 #include "control-plane/observer/observer_registry.h"
 #include "control-plane/problems/name_server_roster.h"
 #include "lib/base/aead.h"
@@ -29,10 +30,9 @@ class ObserverRoutes final : public RouteHandler {
   void set_roster(NameServerRoster& roster) { roster_ = &roster; }
   // Sets a callback for every registration of a name server.
   void set_registration_callback(std::function<void()> callback) { on_registration_ = std::move(callback); }
-  // Sets the receiver of the probe results of name servers in `steering.name_servers`.
-  void set_vote_callback(std::function<void(wire::NameServerHealthReport)> callback) {
-    on_votes_ = std::move(callback);
-  }
+  // Sets the receiver of the probe results of name servers in `steering.name_servers`. `health` must outlive
+  // the listener.
+  void set_health_controller(HealthController& health) { health_ = &health; }
   // Makes the responses to heartbeats carry the DNS-01 challenges in `log`, which must outlive the listener.
   void serve_dns_challenges_from(const ClusterLog& log) { log_ = &log; }
   const DnsChallengeDistributor& dns_challenges() const { return dns_challenges_; }
@@ -45,10 +45,10 @@ class ObserverRoutes final : public RouteHandler {
   const bool is_strict_;
   ObserverRegistry registry_;
   NameServerRoster* roster_ = nullptr;
+  HealthController* health_ = nullptr;
   const ClusterLog* log_ = nullptr;
   DnsChallengeDistributor dns_challenges_;
   std::function<void()> on_registration_;
-  std::function<void(wire::NameServerHealthReport)> on_votes_;
 };
 
 }  // namespace meridian::control

@@ -227,7 +227,7 @@ void ControlNodeProcess::create_components() {
   traffic_ = std::make_unique<TrafficRoutes>(*site_history_);
   problems_ = std::make_unique<ProblemMonitor>(*loop_, *log_, *reports_, *site_history_, *health_, *maps_,
                                                *gone_edges_, config_.edge_silence_ms);
-  observers_->set_vote_callback(std::bind_front(&HealthController::record_name_server_report, health_.get()));
+  observers_->set_health_controller(*health_);
   observers_->set_roster(problems_->name_servers());
   steering_->set_roster(problems_->name_servers());
   overview_ = std::make_unique<OverviewRoutes>(*loop_, *log_, *reports_, *problems_, *health_, thread_.get());

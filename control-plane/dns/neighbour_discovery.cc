@@ -69,6 +69,17 @@ bool NeighbourDiscovery::are_all_control_nodes_silent() const {
   return std::ranges::all_of(nodes_, &ControlNode::is_silent);
 }
 
+NeighbourDiscovery::ServedRegions NeighbourDiscovery::served() const {
+  ServedRegions all;
+  for (const ControlNode& node : nodes_) all.at_ms = std::max(all.at_ms, node.served.at_ms);
+  for (const ControlNode& node : nodes_) {
+    // The node's response in the current round may still be on its way.
+    if (all.at_ms - node.served.at_ms < 3 * kRoundMs / 2)
+      all.regions.insert(node.served.regions.begin(), node.served.regions.end());
+  }
+  return all;
+}
+
 void NeighbourDiscovery::register_soon() {
   if (nodes_.size() > 1 && pending_ == 0 && timer_.is_armed())
     timer_.arm(std::max<std::int64_t>(round_ms_ + kRoundMs / 4 - loop_.now_ms(), 1));
@@ -101,6 +112,7 @@ void NeighbourDiscovery::send_registration(ControlNode& node) {
     return;
   }
   node.request.reset();
+  node.asked_ms = round_ms_;
   if (node.client != nullptr && (!node.answer || node.answer->secret.empty()))
     node.binds_source = !node.binds_source;
   node.answer.reset();
@@ -130,10 +142,13 @@ void NeighbourDiscovery::on_registration_response(ControlNode& node,
   if (response && response->status == 404) log_no_neighbours("the control plane runs an older release");
   if (response && response->status == 200) {
     Result<probe::ObserverDiscoveryResponse> group = probe::parse_observer_group(response->body);
-    if (group)
+    if (group) {
+      node.served = {{group->served_regions.begin(), group->served_regions.end()}, node.asked_ms};
+      group->served_regions.clear();
       node.answer = *std::move(group);
-    else
+    } else {
       log_no_neighbours("cannot read the control plane's list of observers: " + group.error().context);
+    }
   }
   if (--pending_ == 0) end_registration_round();
 }

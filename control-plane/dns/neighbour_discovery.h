@@ -41,6 +41,12 @@ class NeighbourDiscovery {
   // Returns true if some control node has not answered its last registration.
   bool is_any_control_node_silent() const;
   bool are_all_control_nodes_silent() const;
+  struct ServedRegions {
+    std::set<std::string> regions;
+    std::int64_t at_ms = 0;  // when the control node was asked
+  };
+  // Returns the regions that served the edges, according to the control nodes that answered last.
+  ServedRegions served() const;
   // Registers early, to learn whether a control node has failed together with a region.
   void register_soon();
 
@@ -55,6 +61,8 @@ class NeighbourDiscovery {
     std::unique_ptr<AsyncOperation> request = nullptr;
     std::optional<probe::ObserverDiscoveryResponse> answer =
         {};  // the control node's response in the current round
+    std::int64_t asked_ms = 0;
+    ServedRegions served = {};  // of its last response
   };
   NeighbourDiscovery(EventLoop& loop, const config::DnsConfig& config,
                      probe::GossipingHealthObserver& observer, Logger logger);

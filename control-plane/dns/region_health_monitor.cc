@@ -124,7 +124,8 @@ void RegionHealthMonitor::set_fleet_config(const config::FleetConfig& fleet) {
     observer_->set_edges(region_probe_targets(fleet, config_));
   }
   control::configure_health_observer(probe_settings, reach_, *observer_);
-  own_.set_probe_interval(probe_settings->rules.interval_ms);
+  interval_ms_ = probe_settings->rules.interval_ms;
+  own_.set_probe_interval(interval_ms_);
   if (!has_started_)
     startup_ = health::StartupHealthCheck(expected_, probe_settings->rules, deps_.loop.clock().mono_ms());
   timer_.arm(kTickMs);
@@ -168,19 +169,31 @@ void RegionHealthMonitor::accept_leader_verdicts() {
                        now_ms);
 }
 
+std::set<std::string> RegionHealthMonitor::find_refuted_regions(
+    std::span<const control::ObserverReport> reports, std::int64_t now_ms) {
+  if (discovery_ == nullptr) return {};
+  refutations_.record_reports(reports, now_ms);
+  const NeighbourDiscovery::ServedRegions served = discovery_->served();
+  refutations_.record_served(served.regions, served.at_ms, 2 * interval_ms_);
+  std::set<std::string> regions = refutations_.refuted_regions(now_ms);
+  // The leader's verdict may be newer than the refutation.
+  for (const wire::RegionHealthVerdict& verdict : leader_.accepted()) {
+    if (verdict.state != wire::RegionHealthState::kUp || !verdict.faults.empty())
+      regions.erase(verdict.region);
+  }
+  return regions;
+}
+
 void RegionHealthMonitor::count_health_votes() {
   if (regions_.empty()) return;
   timer_.arm(kTickMs);
   const std::int64_t now_ms = deps_.loop.clock().mono_ms();
   const bool is_leader_reachable = deps_.is_leader_reachable();
   if (has_control_) persist_ever_reachable_regions();
-  // This node votes on a region that it has never reached only if that region is in the expected set. Pass an
-  // empty set while the leader is reachable, because the edges' probes then decide the health of such
-  // regions.
-  observer_->set_expected_regions(is_leader_reachable ? std::set<std::string>() : expected_);
+  observer_->set_expected_regions(expected_);
   const std::vector<control::ObserverReport> observer_reports =
       control::collect_node_observer_reports(*observer_);
-  own_.count_votes(observer_reports, regions_, now_ms);
+  own_.count_votes(observer_reports, regions_, now_ms, find_refuted_regions(observer_reports, now_ms));
   leader_.record_contact(
       is_leader_reachable && (discovery_ == nullptr || !discovery_->are_all_control_nodes_silent()), now_ms);
   accept_leader_verdicts();

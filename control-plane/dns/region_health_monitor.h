@@ -4,11 +4,13 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "config/schema/dns_config.h"
 #include "control-plane/dns/neighbour_discovery.h"
+#include "control-plane/health/failure_refutations.h"
 #include "control-plane/health/leader_verdict_filter.h"
 #include "control-plane/health/local_health_verdicts.h"
 #include "lib/base/logger.h"
@@ -61,6 +63,8 @@ class RegionHealthMonitor {
   RegionHealthMonitor(const config::DnsConfig& config, Dependencies deps);
   [[nodiscard]] Result<void> load_saved_state();
   void count_health_votes();
+  std::set<std::string> find_refuted_regions(std::span<const control::ObserverReport> reports,
+                                             std::int64_t now_ms);
   void accept_leader_verdicts();
   void persist_ever_reachable_regions();
   bool should_defer_to_leader() const;
@@ -79,6 +83,8 @@ class RegionHealthMonitor {
   std::vector<std::string> regions_;
   control::LeaderVerdictFilter leader_;
   control::LocalHealthVerdicts own_;
+  control::FailureRefutations refutations_;
+  std::int64_t interval_ms_ = 0;  // of probes
   // Regions expected to respond to this node's probes. With a control plane, these are the regions that have
   // ever responded; otherwise all regions that have addresses.
   std::set<std::string> expected_;

@@ -12,6 +12,7 @@ enum class VoteClarity : std::uint8_t {
   kWorks,
   kInDoubt,
   kFailsPartly,  // one location finds loss or delay, and the evidence about its own network is statistical
+  kFailsAlone,   // one location gets no answer, and the target's observers may be about to say the same of it
   kFails,
 };
 
@@ -30,6 +31,8 @@ class DoubtDelay {
     else
       doubt_ms_ = std::max<std::int64_t>(doubt_ms_ - elapsed_ms * (votes_ == VoteClarity::kWorks ? 4 : 1), 0);
     if (doubt_ms_ == 0 && votes == VoteClarity::kWorks) was_partial_ = false;
+    if (votes == VoteClarity::kFailsAlone && votes_ <= VoteClarity::kInDoubt)
+      doubt_ms_ = std::max(doubt_ms_, settle_ms * 9 / 4);
     if (votes == VoteClarity::kFailsPartly && !std::exchange(was_partial_, true)) restart(settle_ms);
     is_over_ = doubt_ms_ <= settle_ms * 5 / 4;
     recorded_ms_ = now_ms;

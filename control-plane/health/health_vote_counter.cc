@@ -10,16 +10,24 @@ namespace meridian::control {
 
 using wire::RegionHealthState;
 
-// One observer's opinion on a region, an address, or a site at an address.
+// An address, one of its ports, or a site at it.
+struct HealthVoteCounter::Target {
+  std::string site, address;
+  std::uint16_t port = 0;
+
+  ProbeScope scope() const { return {wire::family_index(address), port}; }
+  auto operator<=>(const Target&) const = default;
+};
+
+// One observer's opinion on a region or a Target.
 struct HealthVoteCounter::Ballot {
   ProbeResultWithObserver source;
   int severity = 0;  // 0 if the target works
   std::string_view why = {};
   Blame blame = Blame::kTarget;
-  bool is_weak = false;            // a success that neither refutes a failure nor ends a verdict
-  bool is_beyond_network = false;  // a failure that a blocked port does not explain
-  bool is_site_error = false;      // an answer that shows a defect of one site
-  bool is_implied = false;         // the failure of a whole region or address, counted for a part of it
+  bool is_weak = false;        // a success that neither refutes a failure nor ends a verdict
+  bool is_site_error = false;  // an answer that shows a defect of one site
+  bool is_implied = false;     // the failure of a whole region or address, counted for a part of it
 
   std::string evidence() const { return source.report->observer + ": " + std::string(why); }
 };
@@ -67,20 +75,20 @@ HealthVoteCounter::HealthVoteCounter(std::span<const ObserverReport> observer_re
     : dead_(std::move(dead)), attribution_(observer_reports) {}
 
 // Removes the failures that are not the target's or the path's, and marks the successes between lost probes.
-void HealthVoteCounter::attribute_failures(std::vector<Ballot>& ballots, FaultAttribution::Family family,
+void HealthVoteCounter::attribute_failures(std::vector<Ballot>& ballots, ProbeScope scope,
                                            Outcome& to) const {
   const bool has_live_voter = std::ranges::any_of(ballots, [&](const Ballot& each) {
     return !each.source.is_inside() && !dead_.contains(each.source.report->region);
   });
   for (Ballot& ballot : ballots) {
     const auto& [report, seen] = ballot.source;
-    if (ballot.severity == 0 && FaultAttribution::path_state(*seen, family) != wire::PathState::kLossy)
+    if (ballot.severity == 0 && FaultAttribution::path_state(*seen, scope) != wire::PathState::kLossy)
       continue;
     // The observers of a dead region may have been cut off until now.
     const bool is_outdated = has_live_voter && !ballot.source.is_inside() && dead_.contains(report->region);
-    ballot.blame = is_outdated                ? Blame::kObserver
-                   : ballot.is_beyond_network ? Blame::kTarget
-                                              : attribution_.attribute(ballot.source, family);
+    ballot.blame = is_outdated            ? Blame::kObserver
+                   : ballot.is_site_error ? Blame::kTarget
+                                          : attribution_.attribute(ballot.source, scope);
     ballot.is_weak =
         ballot.severity == 0 && (ballot.blame == Blame::kTarget || ballot.blame == Blame::kUnknown);
     if (ballot.severity == 0) ballot.why = "probes are lost";
@@ -90,10 +98,9 @@ void HealthVoteCounter::attribute_failures(std::vector<Ballot>& ballots, FaultAt
   std::erase_if(ballots, [](const Ballot& each) { return each.severity > 0 && each.blame > Blame::kPath; });
 }
 
-HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots,
-                                                     FaultAttribution::Family family) const {
+HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots, ProbeScope scope) const {
   Outcome outcome;
-  attribute_failures(ballots, family, outcome);
+  attribute_failures(ballots, scope, outcome);
   const auto is_failure = [](const Ballot& each) { return each.severity > 0; };
   outcome.witnesses = static_cast<std::size_t>(std::ranges::count_if(ballots, is_failure));
   // A probe from inside a region does not cross its uplink, and an observer of unknown location may be
@@ -130,13 +137,18 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
   if (decision.severity > 0) {
     // Packet loss and delay take longer to show at the other end and at the origins than in probes.
     const wire::HealthObservation& seen = *decision.source.observation;
-    const wire::PathState path = FaultAttribution::path_state(seen, family);
+    const wire::PathState path = FaultAttribution::path_state(seen, scope);
     const bool is_partial = path != wire::PathState::kSteady && seen.paths &&
                             (path != wire::PathState::kFailing || seen.state == RegionHealthState::kIll ||
                              !decision.why.starts_with("no answer"));
     outcome.doubt.clear();
-    outcome.clarity = is_partial && failures == 1 && !decision.is_site_error ? VoteClarity::kFailsPartly
-                                                                             : VoteClarity::kFails;
+    outcome.clarity = VoteClarity::kFails;
+    if (failures == 1 && !decision.is_site_error) {
+      // A region has `is_conclusive` for the same purpose.
+      if (scope.family && path != wire::PathState::kSteady && attribution_.may_object(seen.region, scope))
+        outcome.clarity = VoteClarity::kFailsAlone;
+      if (is_partial) outcome.clarity = VoteClarity::kFailsPartly;
+    }
     if (std::ranges::all_of(ballots, &Ballot::is_implied)) return {};
     return outcome;
   }
@@ -150,10 +162,10 @@ VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) cons
   std::vector<Ballot> ballots;
   for (const ProbeResultWithObserver& each : attribution_.observations_of(region))
     ballots.push_back({each, static_cast<int>(each.observation->state), each.observation->why});
-  Outcome outcome = decide(std::move(ballots), std::nullopt);
+  Outcome outcome = decide(std::move(ballots), {});
   VoteTally count;
   count.is_inconclusive = !outcome.decision || (outcome.is_partition && dead_.contains(region));
-  count.is_conclusive = outcome.votes.size() > 1 || !attribution_.may_object(region);
+  count.is_conclusive = outcome.votes.size() > 1 || !attribution_.may_object(region, {});
   count.is_from_inside = outcome.is_from_inside;
   count.clarity = outcome.clarity;
   if (outcome.decision) count.state = static_cast<RegionHealthState>(outcome.decision->severity);
@@ -169,27 +181,28 @@ VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) cons
       count.unreachable_from.push_back(voter.region);
   }
   tally_votes_on_addresses(region, count);
-  if (count.doubt.empty() && !count.finds_failure() &&
-      attribution_.do_clients_lose_packets(region, std::nullopt))
+  if (count.doubt.empty() && !count.finds_failure() && attribution_.do_clients_lose_packets(region, {}))
     count.doubt = std::string(region) + ": its own clients lose many more packets than usual";
   return count;
 }
 
 void HealthVoteCounter::tally_votes_on_addresses(std::string_view region, VoteTally& count) const {
   std::vector<ProbeResultWithObserver> voters;
-  std::set<std::pair<std::string, std::string>> targets;  // sites and addresses
+  std::set<Target> targets;
   for (const ProbeResultWithObserver& each : attribution_.observations_of(region)) {
     const wire::HealthObservation& seen = *each.observation;
     if (seen.state != RegionHealthState::kDead) count.addresses.emplace();
     if (!seen.faults) continue;
     voters.push_back(each);
-    for (const std::string& address : seen.abstains) targets.emplace("", address);
-    for (const wire::AddressFault& fault : *seen.faults) targets.emplace(fault.site, fault.address);
+    for (const std::string& address : seen.abstains) targets.insert({"", address});
+    for (const wire::AddressFault& fault : *seen.faults)
+      targets.insert({fault.site, fault.address, fault.port});
   }
   if (!count.addresses) return;
   std::set<std::string> undecided;
-  for (const auto& [site, address] : targets) {
-    const Outcome outcome = decide(ballots_on_address(voters, site, address), wire::family_index(address));
+  for (const Target& target : targets) {
+    const auto& [site, address, port] = target;
+    const Outcome outcome = decide(ballots_on_address(voters, target), target.scope());
     if (count.doubt.empty() && count.state == RegionHealthState::kUp) count.doubt = outcome.doubt;
     const int severity = outcome.decision ? outcome.decision->severity : 0;
     if (!outcome.decision || outcome.is_partition ||
@@ -204,20 +217,24 @@ void HealthVoteCounter::tally_votes_on_addresses(std::string_view region, VoteTa
         {address, site, static_cast<wire::AddressFaultState>(severity - 1),
          std::string(wire::truncate_utf8(outcome.decision->evidence(), kMaxFaultReasonBytes))});
   }
+  sort_and_dedup_faults(count.addresses->faults);
   count.addresses->undecided.assign(undecided.begin(), undecided.end());
 }
 
 std::vector<HealthVoteCounter::Ballot> HealthVoteCounter::ballots_on_address(
-    std::span<const ProbeResultWithObserver> voters, const std::string& site,
-    const std::string& address) const {
+    std::span<const ProbeResultWithObserver> voters, const Target& target) const {
+  const auto& [site, address, port] = target;
   std::vector<Ballot> ballots;
   for (const ProbeResultWithObserver& each : voters) {
     const wire::HealthObservation& seen = *each.observation;
     if (!seen.faults) continue;
-    if (std::ranges::count(seen.abstains, address) > 0) {
+    const auto is_of_site = [&](const wire::AddressFault& fault) {
+      return fault.address == target.address && fault.site == target.site;
+    };
+    if (std::ranges::count(seen.abstains, address) > 0 && std::ranges::none_of(*seen.faults, is_of_site)) {
       // Slow probes may mean overload, for which clients leave gradually. Retransmissions show packet loss.
       if (site.empty() && seen.state == RegionHealthState::kIll &&
-          attribution_.do_clients_lose_packets(seen.region, wire::family_index(address)))
+          attribution_.do_clients_lose_packets(seen.region, target.scope()))
         ballots.push_back({each, severity_of(wire::AddressFaultState::kFailing), seen.why});
       continue;
     }
@@ -228,6 +245,7 @@ std::vector<HealthVoteCounter::Ballot> HealthVoteCounter::ballots_on_address(
     ballot.is_implied = true;
     for (const wire::AddressFault& fault : *seen.faults) {
       const bool is_wider = fault.site.empty() && fault.state != wire::AddressFaultState::kDraining;
+      if (fault.port != 0 && fault.port != port) continue;
       if (fault.address != address || !(fault.site == site || (is_wider && ballot.is_implied))) continue;
       ballot = {each, severity_of(fault.state), fault.why};
       ballot.is_implied = fault.site != site;
@@ -235,13 +253,6 @@ std::vector<HealthVoteCounter::Ballot> HealthVoteCounter::ballots_on_address(
     }
     if (!site.empty())
       ballot.severity = std::min(ballot.severity, severity_of(wire::AddressFaultState::kFailing));
-    // A region that is up over failing paths answers at some port, where the other defects can be compared.
-    const bool has_blocked_port = seen.paths && seen.state == RegionHealthState::kUp &&
-                                  FaultAttribution::path_state(seen, std::nullopt) >= wire::PathState::kLossy;
-    const bool is_dead = ballot.severity == severity_of(wire::AddressFaultState::kDead);
-    ballot.is_beyond_network =
-        ballot.is_site_error ||
-        (has_blocked_port && is_dead && std::ranges::min(*seen.paths) == wire::PathState::kUnknown);
   }
   // An older release probes less, so its success does not refute the failure that a newer one finds.
   const auto is_current = [](const Ballot& each) { return each.source.observation->paths.has_value(); };

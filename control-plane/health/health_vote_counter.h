@@ -66,14 +66,15 @@ class HealthVoteCounter {
   }
 
  private:
+  struct Target;
   struct Ballot;
   struct Outcome;
 
-  Outcome decide(std::vector<Ballot> ballots, FaultAttribution::Family family) const;
-  void attribute_failures(std::vector<Ballot>& ballots, FaultAttribution::Family family, Outcome& to) const;
+  Outcome decide(std::vector<Ballot> ballots, ProbeScope scope) const;
+  void attribute_failures(std::vector<Ballot>& ballots, ProbeScope scope, Outcome& to) const;
   void tally_votes_on_addresses(std::string_view region, VoteTally& count) const;
   std::vector<Ballot> ballots_on_address(std::span<const ProbeResultWithObserver> voters,
-                                         const std::string& site, const std::string& address) const;
+                                         const Target& target) const;
 
   const Regions dead_;
   const FaultAttribution attribution_;

@@ -18,6 +18,13 @@ VoteTally reduce_to_dead_or_alive(VoteTally count) {
   return count;
 }
 
+VoteTally tally_of_working_region() {
+  VoteTally count;
+  count.is_inconclusive = false;
+  count.addresses.emplace();
+  return count;
+}
+
 // Merges this node's address faults for one region (`own`) into the effective verdicts (`in_force`). While
 // the leader is unreachable, they replace the leader's faults instead. That loses nothing, because `own`
 // already includes the faults imported from the leader.
@@ -130,7 +137,8 @@ VoteTally LocalHealthVerdicts::tally(const HealthVoteCounter& poll, const std::s
 }
 
 bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> observer_reports,
-                                      std::span<const std::string> regions, std::int64_t now_ms) {
+                                      std::span<const std::string> regions, std::int64_t now_ms,
+                                      const std::set<std::string>& refuted) {
   const std::set<std::string, std::less<>> names(regions.begin(), regions.end());
   hysteresis_.erase_regions_not_in(names);
   bool has_changed = std::erase_if(known_, [&](const auto& each) { return !names.contains(each.first); }) > 0;
@@ -141,7 +149,8 @@ bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> observer_r
   }
   const HealthVoteCounter poll(observer_reports, std::move(dead));
   for (const std::string& region : names) {
-    const VoteTally count = tally(poll, region);
+    VoteTally count = tally(poll, region);
+    if (refuted.contains(region)) count = tally_of_working_region();
     const auto known = known_.find(region);
     const bool is_known = known != known_.end();
     if (is_known && known->second.has_votes == count.is_inconclusive) {

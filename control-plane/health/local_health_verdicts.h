@@ -34,10 +34,10 @@ class LocalHealthVerdicts {
   // Lets the leader's verdicts decide for regions on which no name server votes. Call while the leader is
   // reachable. The result stays in effect if the leader later becomes unreachable.
   void apply_leader_verdicts(std::span<const wire::RegionHealthVerdict> leaders);
-  // Counts the votes and updates the verdicts, erasing regions that are not in `regions`. Returns true if
-  // anything changed.
+  // Counts the votes and updates the verdicts, erasing regions that are not in `regions`. The regions in
+  // `refuted` count as up. Returns true if anything changed.
   bool count_votes(std::span<const ObserverReport> observer_reports, std::span<const std::string> regions,
-                   std::int64_t now_ms);
+                   std::int64_t now_ms, const std::set<std::string>& refuted = {});
 
   // Returns the name servers' current verdict for each region that has ever been dead or had a faulty
   // address. Omits a "dead" verdict if no name server votes on the region and the leader finds it alive.

@@ -1,8 +1,15 @@
 #include "control-plane/health/observer_report.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace meridian::control {
+
+bool is_flawless(const wire::HealthObservation& seen) {
+  return seen.state == wire::RegionHealthState::kUp && seen.worse_ports.empty() &&
+         (!seen.faults || seen.faults->empty()) &&
+         (!seen.paths || std::ranges::max(*seen.paths) <= wire::PathState::kSteady);
+}
 
 std::optional<ObserverReport> make_observer_report(std::string observer, std::string region,
                                                    const wire::ObserverHealthReport& health_view,
@@ -19,7 +26,10 @@ std::optional<ObserverReport> make_observer_report(std::string observer, std::st
   report.has_external_connectivity = health_view.nodes > 1 ? std::optional(true) : health_view.reaches_origin;
   report.is_late = age_ms > again_ms + kGraceMs;
   report.observations = health_view.regions;
-  if (health_view.network) report.connectivity = health_view.network->connectivity;
+  if (health_view.network) {
+    report.connectivity = health_view.network->connectivity;
+    report.client_ports = health_view.network->client_ports;
+  }
   report.reaches_control_nodes = health_view.nodes > 1;
   return report;
 }

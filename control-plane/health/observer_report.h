@@ -23,8 +23,9 @@ struct ObserverReport {
   bool is_edge = true;
   // The observer's measurement of its own network; nullopt from an older release.
   std::optional<wire::ByFamily<wire::Connectivity>> connectivity = {};
-  bool is_located = true;              // false for a name server that may be inside any region
-  bool reaches_control_nodes = false;  // true for an edge that reaches more than one
+  bool is_located = true;                          // false for a name server that may be inside any region
+  bool reaches_control_nodes = false;              // true for an edge that reaches more than one
+  std::vector<wire::PortPaths> client_ports = {};  // see wire::ObserverNetwork
 };
 
 // A probe result for one region, together with the observer that reported it.
@@ -34,6 +35,9 @@ struct ProbeResultWithObserver {
 
   bool is_inside() const { return report->region == observation->region; }
 };
+
+// Returns true if the recent probes of all addresses, ports and sites have succeeded.
+bool is_flawless(const wire::HealthObservation& seen);
 
 // Builds an observer report from probe results received `age_ms` ago. Returns nullopt if they are too old to
 // count.

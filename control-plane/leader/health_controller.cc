@@ -48,18 +48,27 @@ HealthVoteCounter::Regions dead_regions(const RegionVerdicts& verdicts) {
 
 // Returns the part of a tally that may change the region's verdict, given the verdicts on the other regions.
 VoteTally actionable_votes(VoteTally count, const std::string& region, const JoinedRegions& regions,
-                           const HealthVoteCounter::Regions& dead) {
+                           const HealthVoteCounter::Regions& dead, const VerdictRecord* in_force) {
   const bool is_last = std::ranges::all_of(
       regions, [&](const auto& each) { return each.first == region || dead.contains(each.first); });
   // The clients of the last region have nowhere to go, and would be the cause of its illness.
   if (is_last && count.state == wire::RegionHealthState::kIll && !dead.contains(region))
     count.is_inconclusive = true;
-  // The edges of another region will vote again, for example after their restart or this node's.
-  if (!is_last && count.is_from_inside && count.state == wire::RegionHealthState::kUp) {
+  // The edges of another region will vote again, for example after their restart or this node's. Until then,
+  // observers inside a region end only the failure that they have found themselves.
+  const auto& votes = in_force == nullptr ? count.votes : in_force->verdict.votes;
+  const bool was_found_inside = dead.contains(region) && votes.size() == 1 && votes.front().region == region;
+  if (!is_last && !was_found_inside && count.is_from_inside && count.state == wire::RegionHealthState::kUp) {
     count.is_inconclusive = true;
     if (!count.finds_failure()) count.addresses.reset();
   }
   return count;
+}
+
+bool serves_any_edge(const std::vector<ProbeResultWithObserver>& observations) {
+  return std::ranges::any_of(observations, [](const ProbeResultWithObserver& each) {
+    return each.report->is_edge && !each.report->is_late && is_flawless(*each.observation);
+  });
 }
 
 // A region without joined edges needs evidence that something else serves at its addresses.
@@ -91,6 +100,7 @@ HealthController::~HealthController() { reports_.remove_observer(*this); }
 
 void HealthController::set_rules(const std::optional<health::HealthCheckRules>& rules) {
   rules_ = rules;
+  served_.clear();
   timer_.cancel();
   soon_.cancel();
   if (!rules_) return;
@@ -213,11 +223,13 @@ void HealthController::recount_health_votes() {
     if (current_ms_ != 0 && now_ms - current_ms_ > kCutOffMs) hysteresis_.restart_warmup();
     current_ms_ = now_ms;
   }
+  served_.clear();
   for (const auto& [region, serves] : regions) {
     const VerdictRecord* const kept = state.region_health_verdicts().find(region);
     const std::int64_t age_ms = kept == nullptr ? 0 : loop_.clock().wall_ms() - kept->since_ms;
-    VoteTally count = actionable_votes(poll.tally_votes_on_region(region), region, joined, dead);
+    VoteTally count = actionable_votes(poll.tally_votes_on_region(region), region, joined, dead, kept);
     if (!joined.contains(region)) count = presume_dead_without_votes(std::move(count), region);
+    if (!count.finds_failure() && serves_any_edge(poll.observations_of(region))) served_.push_back(region);
     const auto verdict = hysteresis_.verdict_if_changed(region, kept == nullptr ? nullptr : &kept->verdict,
                                                         age_ms, count, now_ms);
     if (!joined.contains(region)) hysteresis_.mark_as_new(region);

@@ -23,11 +23,17 @@ bool ClientLossTotals::should_sample(const SocketAddress& peer) const {
   return !observers_.empty() && !observers_.contains(ip);
 }
 
-void ClientLossTotals::add_sample(const SocketAddress& peer, bool is_lossy) {
+void ClientLossTotals::add_sample(const SocketAddress& peer, bool is_lossy,
+                                  const std::optional<Arrival>& arrival) {
   const std::size_t family = extract_embedded_ipv4(peer).family() == AF_INET6 ? 1 : 0;
   const MutexLock lock(mutex_);
   ++totals_.sampled[family];
   totals_.lossy[family] += is_lossy ? 1 : 0;
+  if (!arrival) return;
+  health::NewConnections& sums = totals_.new_connections[{arrival->port, family}];
+  ++sums.sampled;
+  sums.lossy += is_lossy ? 1 : 0;
+  sums.delay_ms += arrival->delay_ms;
 }
 
 health::ClientTraffic ClientLossTotals::totals() const {
@@ -55,7 +61,8 @@ void ClientLossSampler::on_accepted(http::ServerConnection& connection, const St
   const auto free = std::ranges::find(slots_, nullptr, &Slot::connection);
   Slot& slot = free != slots_.end() ? *free : slots_[next_slot_++ % slots_.size()];
   release(slot);
-  slot = {&connection, ::fcntl(stream.fd(), F_DUPFD_CLOEXEC, 0), stream.peer_address()};
+  slot = {&connection, ::fcntl(stream.fd(), F_DUPFD_CLOEXEC, 0), stream.peer_address(),
+          ClientLossTotals::Arrival{stream.local_address().port(), tcp_accept_delay_ms(stream.fd())}};
   if (!timer_.is_armed()) timer_.arm(kSampleIntervalMs);
 }
 
@@ -81,9 +88,12 @@ void ClientLossSampler::sample(Slot& slot) {
   const TcpSegmentCounts now = tcp_segment_counts(slot.fd);
   if (now.sent <= slot.counted.sent) return;
   const std::uint64_t retransmitted = now.retransmitted - slot.counted.retransmitted;
+  // The handshake has only small packets, which some paths treat better.
+  if (slot.arrival) slot.arrival->delay_ms = std::max(slot.arrival->delay_ms, tcp_rtt_us(slot.fd) / 1000);
   // An observer's first connection is recognized only by its request.
   if (totals_.should_sample(slot.peer))
-    totals_.add_sample(slot.peer, 20 * retransmitted >= now.sent - slot.counted.sent);
+    totals_.add_sample(slot.peer, 20 * retransmitted >= now.sent - slot.counted.sent, slot.arrival);
+  slot.arrival.reset();
   slot.counted = now;
 }
 

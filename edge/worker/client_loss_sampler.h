@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "lib/base/mutex.h"
@@ -20,7 +21,13 @@ class ClientLossTotals {
   void add_observer(const SocketAddress& peer, std::int64_t now_ms) EXCLUDES(mutex_);
   // Returns false for an observer, and for everybody while nobody observes this edge.
   bool should_sample(const SocketAddress& peer) const EXCLUDES(mutex_);
-  void add_sample(const SocketAddress& peer, bool is_lossy) EXCLUDES(mutex_);
+  struct Arrival {
+    std::uint16_t port = 0;
+    std::uint64_t delay_ms = 0;  // see tcp_accept_delay_ms()
+  };
+  // `arrival` is set for the first sample of a connection.
+  void add_sample(const SocketAddress& peer, bool is_lossy, const std::optional<Arrival>& arrival)
+      EXCLUDES(mutex_);
   health::ClientTraffic totals() const EXCLUDES(mutex_);
 
  private:
@@ -56,6 +63,7 @@ class ClientLossSampler {
     http::ServerConnection* connection = nullptr;
     int fd = -1;  // a duplicate, because the connection closes its own before on_closed()
     SocketAddress peer = {};
+    std::optional<ClientLossTotals::Arrival> arrival = {};  // until the first sample
     TcpSegmentCounts counted = {};
   };
   void sample(Slot& slot);

@@ -45,8 +45,10 @@ bool is_unusable(std::span<const RegionProbeResults> regions, AddressFamily fami
 wire::PathState path_state_of(const ProbeState& probes) {
   const wire::PathState state = probes.path().state();
   const bool is_down = probes.state() != RegionHealthState::kUp || probes.has_just_recovered();
-  const bool is_lingering = is_down && probes.was_last_probe_successful() && probes.path().losses() > 0;
-  return state == wire::PathState::kSteady && is_lingering ? wire::PathState::kLossy : state;
+  if (state != wire::PathState::kSteady || !is_down || !probes.was_last_probe_successful()) return state;
+  // The history of a path starts with its first answer.
+  const bool is_new = probes.state() == RegionHealthState::kDead && probes.has_lost_probes();
+  return probes.path().losses() > 0 ? wire::PathState::kLossy : is_new ? wire::PathState::kChanging : state;
 }
 
 AddressFamily unproven_family(const RegionProbeResults& readings) {
@@ -66,17 +68,14 @@ struct HostState {
 
   // True if any port of this address answered all recent probes and has not just recovered.
   bool answers_steadily = false;
-  bool is_improving = false;               // true if the last probe of any port succeeded
-  const ProbeState* worst_port = nullptr;  // the least healthy required port
-  bool has_unknown_required_port = false;
+  bool is_improving = false;  // true if the last probe of any port succeeded
+  std::vector<const AddressProbeResults*> required_ports;
 
   void add(const AddressProbeResults& reading) {
     const ProbeState& probes = *reading.probes;
     has_unknown_port = has_unknown_port || !probes.is_state_known();
-    if (reading.is_required && !probes.is_state_known()) has_unknown_required_port = true;
+    if (reading.is_required) required_ports.push_back(&reading);
     if (!probes.is_state_known()) return;
-    if (reading.is_required && (worst_port == nullptr || worst_port->state() < probes.state()))
-      worst_port = &probes;
     is_steady = is_steady || probes.is_stably_healthy();
     answers_steadily =
         answers_steadily || (probes.is_consistently_responding() && !probes.has_just_recovered());
@@ -94,6 +93,29 @@ struct HostState {
 };
 using HostStates = std::map<std::string, HostState>;
 
+enum class PortGrade : std::uint8_t { kServes, kUndecided, kFails };
+
+// Grades a required port against the state of its region. `has_reference` is as in list_faults().
+PortGrade grade_port(const ProbeState& probes, const HostState& host, RegionHealthState region,
+                     bool has_reference) {
+  if (!probes.is_state_known()) return PortGrade::kUndecided;
+  const bool is_worse = probes.state() > region;
+  // A port that has never worked is not recovering with the others, so its fault needs no stable address.
+  if (is_worse && !probes.was_last_probe_successful() &&
+      (has_reference || (host.is_improving && !probes.has_ever_succeeded())))
+    return PortGrade::kFails;
+  // A lossy port passes some probes, which are no sign of recovery. An ill region loses its clients
+  // gradually, which suits overload, but clients that get no answer cannot wait.
+  const bool is_lossy = path_state_of(probes) >= wire::PathState::kLossy;
+  const bool loses_packets =
+      region == RegionHealthState::kIll
+          ? is_lossy && probes.state() != RegionHealthState::kUp && probes.has_lost_probes()
+          : probes.state() == RegionHealthState::kIll && probes.path().state() == wire::PathState::kLossy;
+  return loses_packets          ? PortGrade::kFails
+         : is_worse || is_lossy ? PortGrade::kUndecided
+                                : PortGrade::kServes;
+}
+
 void list_faults(const HostStates& hosts, wire::HealthObservation& to) {
   const auto any = [&](const auto& test) {
     return std::any_of(hosts.begin(), hosts.end(), [&](const auto& each) { return test(each.second); });
@@ -109,33 +131,25 @@ void list_faults(const HostStates& hosts, wire::HealthObservation& to) {
       any([](const HostState& host) { return host.state == RegionHealthState::kUp && !host.is_draining; });
   for (const auto& [address, host] : hosts) {
     if (address.empty()) continue;
-    const bool has_worse_port = host.worst_port != nullptr && host.worst_port->state() > to.state;
-    // A port that has never worked is not recovering with the others, so its fault needs no stable address.
-    const bool has_closed_port =
-        host.is_improving && has_worse_port && !host.worst_port->has_ever_succeeded();
-    // An ill region loses its clients gradually, which suits overload. Clients that get no answer cannot
-    // wait.
-    const bool is_lossy = to.state == RegionHealthState::kIll && host.worst_port != nullptr &&
-                          path_state_of(*host.worst_port) >= wire::PathState::kLossy;
-    const bool loses_probes = is_lossy && host.worst_port->state() != RegionHealthState::kUp &&
-                              host.worst_port->has_lost_probes() && !has_reference;
-    if (loses_probes) {
-      to.faults->push_back({address, "", AddressFaultState::kFailing, host.worst_port->failure_reason()});
-    } else if (!host.is_known() || (is_lossy && host.worst_port->state() <= to.state) ||
-               !(has_reference || has_closed_port) || (*host.state > to.state && host.is_improving)) {
-      to.abstains.push_back(address);
-    } else if (*host.state > to.state) {
+    const bool is_worse = host.is_known() && *host.state > to.state;
+    if (is_worse && has_reference && !host.is_improving) {
       const bool is_dead = *host.state == RegionHealthState::kDead;
       to.faults->push_back(
           {address, "", is_dead ? AddressFaultState::kDead : AddressFaultState::kFailing, host.why});
-    } else if (has_worse_port || host.has_unknown_required_port) {
-      if (!has_worse_port || host.worst_port->was_last_probe_successful())
-        to.abstains.push_back(address);
-      else
-        to.faults->push_back({address, "", AddressFaultState::kFailing, host.worst_port->failure_reason()});
-    } else if (host.is_draining && has_serving) {
-      to.faults->push_back({address, "", AddressFaultState::kDraining, "the edge drains"});
+      continue;
     }
+    PortGrade worst =
+        host.is_known() && !is_worse && has_reference ? PortGrade::kServes : PortGrade::kUndecided;
+    for (const AddressProbeResults* const each : host.required_ports) {
+      const PortGrade grade = grade_port(*each->probes, host, to.state, has_reference);
+      if (grade == PortGrade::kFails)
+        to.faults->push_back(
+            {address, "", AddressFaultState::kFailing, each->probes->failure_reason(), each->port});
+      worst = std::max(worst, grade);
+    }
+    if (worst == PortGrade::kUndecided) to.abstains.push_back(address);
+    if (worst == PortGrade::kServes && host.is_draining && has_serving)
+      to.faults->push_back({address, "", AddressFaultState::kDraining, "the edge drains"});
   }
 }
 
@@ -193,6 +207,8 @@ std::optional<wire::HealthObservation> summarize_region_probes(
     return seen;
   }
   list_faults(hosts, seen);
+  // The wire format joins consecutive faults of one port.
+  std::ranges::stable_sort(*seen.faults, {}, &wire::AddressFault::port);
   for (const wire::AddressFault& fault : site_faults) {
     const auto host = hosts.find(fault.address);
     if (host != hosts.end() && host->second.state == seen.state) seen.faults->push_back(fault);
@@ -200,20 +216,23 @@ std::optional<wire::HealthObservation> summarize_region_probes(
   return seen;
 }
 
-wire::ByFamily<wire::PathState> summarize_paths(const RegionProbeResults& readings, AddressFamily unusable) {
+RegionPaths summarize_paths(const RegionProbeResults& readings, AddressFamily unusable) {
   if (unusable == AddressFamily::kNone && readings.needs_history) unusable = unproven_family(readings);
-  wire::ByFamily<wire::PathState> paths = {};
+  RegionPaths paths;
+  std::map<std::uint16_t, wire::ByFamily<wire::PathState>> by_port;
   for (const AddressProbeResults& address : readings.addresses) {
     if (unusable != AddressFamily::kNone && host_address_family(address.host) == unusable) continue;
-    wire::PathState worst = path_state_of(*address.probes);
-    for (const AddressProbeResults& port : readings.addresses) {
-      // A port that has never answered is closed, and says nothing about the path.
-      if (port.host == address.host && !port.host.empty() && port.probes->path().min_latency_ms())
-        worst = std::max(worst, path_state_of(*port.probes));
-    }
-    wire::PathState& best = paths[wire::family_index(address.host)];
-    if (worst != wire::PathState::kUnknown && (best == wire::PathState::kUnknown || worst < best))
-      best = worst;
+    const wire::PathState state = path_state_of(*address.probes);
+    const auto keep_best = [&](wire::ByFamily<wire::PathState>& of_family) {
+      wire::PathState& best = of_family[wire::family_index(address.host)];
+      if (state != wire::PathState::kUnknown && (best == wire::PathState::kUnknown || state < best))
+        best = state;
+    };
+    keep_best(paths.best);
+    if (address.is_required) keep_best(by_port[address.port]);
+  }
+  for (const auto& [port, states] : by_port) {
+    if (states[0] > paths.best[0] || states[1] > paths.best[1]) paths.worse_ports.push_back({port, states});
   }
   return paths;
 }

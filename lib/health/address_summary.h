@@ -24,6 +24,7 @@ struct AddressProbeResults {
   bool is_required = false;  // true if the address serves its clients only while this port works
   bool is_isolated = false;  // true if the last response reported that the edge's own network is impaired
   bool is_stranded = false;  // true if the responses keep reporting that this is the edge's own fault
+  std::uint16_t port = 0;
 };
 
 struct RegionProbeResults {
@@ -42,8 +43,8 @@ struct RegionProbeResults {
 AddressFamily find_unusable_address_family(std::span<const RegionProbeResults> regions);
 
 // Summarizes the probe results of a region, or returns nullopt if there are too few. The region gets the
-// state of its healthiest port. Every less healthy address is reported as a fault, and so is an address
-// with a less healthy required port, even if the region has no other.
+// state of its healthiest port. Every less healthy address is reported as a fault, and so is each less
+// healthy required port, even if the region has no other address.
 //
 // `site_faults` lists the failures found by probing individual sites. An entry with an empty site name means
 // that its address fails for all sites.
@@ -51,8 +52,12 @@ std::optional<wire::HealthObservation> summarize_region_probes(
     const RegionProbeResults& readings, AddressFamily unusable,
     std::span<const wire::AddressFault> site_faults);
 
-// Returns the state of the path to the region's best address in each family, by that address's worst port.
-wire::ByFamily<wire::PathState> summarize_paths(const RegionProbeResults& readings, AddressFamily unusable);
+// The paths to a region, as in wire::HealthObservation.
+struct RegionPaths {
+  wire::ByFamily<wire::PathState> best = {};
+  std::vector<wire::PortPaths> worse_ports;
+};
+RegionPaths summarize_paths(const RegionProbeResults& readings, AddressFamily unusable);
 
 // Returns true if recent probes contradict a region's `state`.
 bool do_probes_contradict_state(const RegionProbeResults& readings, wire::RegionHealthState state);

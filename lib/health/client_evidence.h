@@ -1,12 +1,26 @@
 #pragma once
 
+#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 
 #include "lib/wire/verdict.h"
 
 namespace meridian::health {
+
+struct ClientPort {
+  std::uint16_t port = 0;
+  std::size_t family = 0;  // an index into wire::ByFamily
+  auto operator<=>(const ClientPort&) const = default;
+};
+
+// Totals of the first samples of connections.
+struct NewConnections {
+  std::uint64_t sampled = 0, lossy = 0;
+  std::uint64_t delay_ms = 0;  // the sum of the RTTs and of the waits for accept()
+};
 
 // Running totals of an edge's real clients.
 struct ClientTraffic {
@@ -14,16 +28,17 @@ struct ClientTraffic {
   wire::ByFamily<std::uint64_t> sampled = {};  // samples of TCP connections that have sent data
   wire::ByFamily<std::uint64_t> lossy = {};    // those that have retransmitted at least 5 % of it
   std::uint64_t origin_answers = 0, origin_failures = 0;
+  std::map<ClientPort, NewConnections> new_connections = {};
 };
 
 enum class Isolation : std::uint8_t {
   kNone,
-  kIsolated,       // probes fail, and so do the origins
-  kClientsSuffer,  // the clients also lose packets or have gone, so the fault is here
+  kIsolated,  // probes fail, and so do the origins
+  kOwnFault,  // the clients also lose packets or have gone, or several regions are lost at once
 };
 // Returns true if an edge's isolation is its own fault. Regions whose probes still arrive are alive.
 inline bool is_stranded(Isolation isolation, bool is_probed_by_edges) {
-  return isolation >= (is_probed_by_edges ? Isolation::kIsolated : Isolation::kClientsSuffer);
+  return isolation >= (is_probed_by_edges ? Isolation::kIsolated : Isolation::kOwnFault);
 }
 
 // Compares an edge's clients during an incident, in which its probes fail, with its clients before. Some

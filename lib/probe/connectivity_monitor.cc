@@ -83,6 +83,16 @@ bool has_never_reached_others(ProbedRegions regions, const std::optional<std::st
          });
 }
 
+// Returns true if the observer has lost all regions, and one fault of its own is the simpler explanation.
+bool has_lost_several_regions(ProbedRegions regions) {
+  const auto is_lost = [](const health::AddressProbeResults& each) {
+    return each.probes->path().state() == wire::PathState::kFailing;
+  };
+  return regions.size() > 1 && std::ranges::all_of(regions, [&](const health::RegionProbeResults& each) {
+           return std::ranges::all_of(each.addresses, is_lost);
+         });
+}
+
 // Each loss takes as many further connections to outweigh as the proof takes.
 bool is_proven(const health::PathHistory& path) {
   return path.attempts() >= kMinCleanConnects * (1 + path.losses());
@@ -106,7 +116,10 @@ int count_unexplained_failures(ProbedRegions regions, health::AddressFamily unus
   constexpr int kEnoughRegions = 3;
   int steady = 0, troubled = 0;
   for (const health::RegionProbeResults& region : regions) {
-    const wire::PathState worst = std::ranges::max(health::summarize_paths(region, unusable));
+    const health::RegionPaths paths = health::summarize_paths(region, unusable);
+    wire::PathState worst = std::ranges::max(paths.best);
+    for (const wire::PortPaths& port : paths.worse_ports)
+      worst = std::max(worst, std::ranges::max(port.paths));
     steady += worst == wire::PathState::kSteady ? 1 : 0;
     troubled += worst > wire::PathState::kSteady ? 1 : 0;
   }
@@ -144,9 +157,14 @@ void ConnectivityMonitor::update() {
   const std::int64_t age_ticks = ticks_ - new_failure_tick_;
   if (is_incident && (is_full_second || age_ticks < kFastCheckTicks))
     origins_.check(age_ticks < kPaddingTicks || ticks_ % kPaddingTicks == 0);
-  if (is_full_second && parts_.client_traffic) clients_.record(parts_.client_traffic(), is_incident);
+  if (is_full_second && parts_.client_traffic) {
+    const health::ClientTraffic traffic = parts_.client_traffic();
+    clients_.record(traffic, is_incident);
+    arrivals_.record(traffic);
+  }
   wire::ObserverNetwork network;
   network.location = is_full_second ? infer_location(regions) : network_.location;
+  network.client_ports = arrivals_.ports();
   if (is_incident) network.connectivity = rate_by_origins(regions);
   // An observer that has never reached anything has a fault that is older than its process.
   if (ticks_ >= kTicksPerSecond && origins_.has_origins() && origins_.references().empty() &&
@@ -155,7 +173,8 @@ void ConnectivityMonitor::update() {
   health::Isolation isolation = health::Isolation::kNone;
   if (std::ranges::max(network.connectivity) == Connectivity::kIsolated) {
     if (!is_one_location_lost(origins_, regions)) isolation = health::Isolation::kIsolated;
-    if (clients_.do_clients_suffer()) isolation = health::Isolation::kClientsSuffer;
+    if (clients_.do_clients_suffer() || has_lost_several_regions(regions))
+      isolation = health::Isolation::kOwnFault;
   }
   // Satisfied clients do not outweigh lost origins: outgoing connections can fail alone.
   for (std::size_t family = 0; family < network.connectivity.size(); ++family) {

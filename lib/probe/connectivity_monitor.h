@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "lib/health/address_summary.h"
+#include "lib/health/client_arrivals.h"
 #include "lib/health/client_evidence.h"
 #include "lib/probe/origin_reachability_check.h"
 
@@ -49,6 +50,7 @@ class ConnectivityMonitor {
   std::vector<SocketAddress> own_addresses_;
   OriginReachabilityCheck origins_;
   health::ClientEvidence clients_;
+  health::ClientArrivals arrivals_;
   wire::ObserverNetwork network_;
   health::Isolation isolation_ = health::Isolation::kNone;
   std::int64_t ticks_ = 0;

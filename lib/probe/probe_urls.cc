@@ -1,8 +1,7 @@
 #include "lib/probe/probe_urls.h"
 
 #include <algorithm>
-#include <cstdint>
-#include <string_view>
+#include <charconv>
 
 #include "lib/http/url/authority.h"
 #include "lib/http/url/url_parts.h"
@@ -21,13 +20,19 @@ std::string replace_url_host(const std::string& address, std::string_view url) {
 }
 
 std::string scheme_and_port(std::string_view url) {
-  const http::UrlParts parts = http::split_url(url);
-  std::string_view host, port;
-  if (!http::split_authority(parts.authority, host, port)) return {};
-  return std::string(parts.scheme).append(!port.empty() ? port : parts.scheme == "https" ? "443" : "80");
+  return std::string(http::split_url(url).scheme) + std::to_string(url_port(url));
 }
 
 }  // namespace
+
+std::uint16_t url_port(std::string_view url) {
+  const http::UrlParts parts = http::split_url(url);
+  std::string_view host, text;
+  std::uint16_t port = parts.scheme == "https" ? 443 : 80;
+  if (http::split_authority(parts.authority, host, text))
+    std::from_chars(text.data(), text.data() + text.size(), port);
+  return port;
+}
 
 std::vector<std::string> region_probe_urls(const std::vector<std::string>& edges,
                                            const std::vector<SocketAddress>& region,

@@ -1,13 +1,18 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "lib/net/address.h"
 
 namespace meridian::probe {
+
+// Returns the port of a URL, or else that of its scheme.
+std::uint16_t url_port(std::string_view url);
 
 // Returns the URLs at which a region is probed. By default these are the URLs of its edges. If the fleet
 // configuration lists client-facing addresses for the region, the URLs use those addresses as hosts, with the

@@ -181,7 +181,9 @@ std::vector<RegionHealthObserver::RegionStatus> RegionHealthObserver::region_sta
       observation->faults->insert(observation->faults->end(), stranded.begin(), stranded.end());
       sort_and_dedup_faults(*observation->faults);
     }
-    observation->paths = health::summarize_paths(readings, unusable);
+    health::RegionPaths paths = health::summarize_paths(readings, unusable);
+    observation->paths = paths.best;
+    observation->worse_ports = std::move(paths.worse_ports);
     const bool is_in_doubt = health::do_probes_contradict_state(readings, observation->state);
     seen.push_back({*std::move(observation), watches.addresses->probe_counts(), is_in_doubt,
                     watches.addresses->has_ever_succeeded(), watches.addresses->blocked_quic_port()});

@@ -5,6 +5,7 @@
 
 #include "lib/base/hash.h"
 #include "lib/probe/probe_answer.h"
+#include "lib/probe/probe_urls.h"
 #include "lib/probe/quic_port_monitor.h"
 
 namespace meridian::probe {
@@ -15,6 +16,7 @@ struct RegionProber::Target {
   std::vector<std::string> urls;
   std::string host;  // host of the probed URL; empty if there are several URLs
   health::ProbeState probes;
+  std::uint16_t port = url_port(urls.front());
   std::size_t current = 0;
   std::int64_t added_ms = 0;
   bool is_draining = false;
@@ -169,7 +171,7 @@ std::vector<health::AddressProbeResults> RegionProber::address_probe_results() c
   for (const auto& target : targets_) {
     if (target->is_evidence)
       readings.push_back({target->host, &target->probes, target->is_draining, target->is_required,
-                          target->is_isolated, target->stranded_ms >= kMinStrandedMs});
+                          target->is_isolated, target->stranded_ms >= kMinStrandedMs, target->port});
   }
   return readings;
 }

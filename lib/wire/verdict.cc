@@ -62,6 +62,33 @@ std::vector<std::string> read_addresses(JsonObjectReader& fields, std::string_vi
   return addresses;
 }
 
+std::uint16_t read_port(JsonObjectReader& fields) {
+  return static_cast<std::uint16_t>(fields.read_number("port", UINT16_MAX));
+}
+
+std::vector<PortPaths> read_port_paths(JsonObjectReader& outer, std::string_view name) {
+  std::vector<PortPaths> ports;
+  const Json* const list = outer.read_array(name, kMaxPortPaths);
+  for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
+    JsonObjectReader fields(list->items()[i], std::string(name));
+    fields.allow_unknown();
+    ports.push_back({read_port(fields), read_by_family<PathState>(fields, kPathStates)});
+    if (!fields.finish_validation()) outer.report_invalid(name, "has a malformed entry");
+  }
+  return ports;
+}
+
+void write_port_paths(std::string_view name, const std::vector<PortPaths>& ports, JsonWriter& to) {
+  if (ports.empty()) return;
+  to.key(name).begin_array();
+  for (std::size_t i = 0; i < std::min(ports.size(), kMaxPortPaths); ++i) {
+    to.begin_object().key("port").number(ports[i].port);
+    write_by_family(ports[i].paths, kPathStates, to);
+    to.end_object();
+  }
+  to.end_array();
+}
+
 std::vector<AddressFault> read_faults(JsonObjectReader& outer) {
   std::vector<AddressFault> faults;
   const Json* const list = outer.read_array("faults", kMaxFaults);
@@ -76,8 +103,9 @@ std::vector<AddressFault> read_faults(JsonObjectReader& outer) {
     const AddressFaultState state = known == kAddressStates.end()
                                         ? AddressFaultState::kFailing
                                         : static_cast<AddressFaultState>(known - kAddressStates.begin());
+    const std::uint16_t port = fields.has_member("port") ? read_port(fields) : 0;
     for (std::string& address : read_addresses(fields, "addresses"))
-      faults.push_back({std::move(address), site, state, why});
+      faults.push_back({std::move(address), site, state, why, port});
     if (!fields.finish_validation() || faults.size() > kMaxFaults) {
       outer.report_invalid("faults", "has a malformed entry, or too many addresses");
       break;
@@ -94,6 +122,7 @@ void write_item(const Item& item, JsonWriter& to) {
   if (!item.why.empty()) to.key("why").string(truncate_utf8(item.why, kMaxEvidenceBytes));
   if constexpr (std::is_same_v<Item, HealthObservation>) {
     if (item.paths) write_by_family(*item.paths, kPathStates, to);
+    write_port_paths("ports", item.worse_ports, to);
     if (item.faults) write_address_faults_json(*item.faults, to);
     if (!item.abstains.empty()) {
       to.key("abstains").begin_array();
@@ -116,6 +145,7 @@ Result<Item> read_item(const Json& json, std::string_view what) {
   if constexpr (std::is_same_v<Item, HealthObservation>) {
     if (fields.has_member("faults")) item.faults = read_faults(fields);
     if (fields.has_member(kFamilyKeys[0])) item.paths = read_by_family<PathState>(fields, kPathStates);
+    if (fields.has_member("ports")) item.worse_ports = read_port_paths(fields, "ports");
     if (fields.has_member("abstains")) item.abstains = read_addresses(fields, "abstains");
   }
   if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
@@ -130,23 +160,24 @@ std::string_view name_of(AddressFaultState state) { return kAddressStates[static
 
 bool are_same_faults(const std::vector<AddressFault>& a, const std::vector<AddressFault>& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](const AddressFault& x, const AddressFault& y) {
-    return x.address == y.address && x.site == y.site && x.state == y.state;
+    return x.address == y.address && x.site == y.site && x.state == y.state && x.port == y.port;
   });
 }
 
 void sort_and_dedup_faults(std::vector<AddressFault>& faults) {
   std::stable_sort(faults.begin(), faults.end(), [](const AddressFault& a, const AddressFault& b) {
-    return std::tie(a.site, a.address, b.state) < std::tie(b.site, b.address, a.state);
+    return std::tie(a.site, a.address, a.port, b.state) < std::tie(b.site, b.address, b.port, a.state);
   });
   const auto is_same = [](const AddressFault& a, const AddressFault& b) {
-    return a.site == b.site && a.address == b.address;
+    return a.site == b.site && a.address == b.address && a.port == b.port;
   };
   faults.erase(std::unique(faults.begin(), faults.end(), is_same), faults.end());
   if (faults.size() > kMaxFaults) faults.resize(kMaxFaults);
 }
 
 bool is_same_observation(const HealthObservation& a, const HealthObservation& b) {
-  if (a.region != b.region || a.state != b.state || a.paths != b.paths) return false;
+  if (a.region != b.region || a.state != b.state || a.paths != b.paths || a.worse_ports != b.worse_ports)
+    return false;
   return a.faults && b.faults ? are_same_faults(*a.faults, *b.faults) : a.faults == b.faults;
 }
 
@@ -157,11 +188,13 @@ void write_address_faults_json(const std::vector<AddressFault>& faults, JsonWrit
   for (std::size_t i = 0; i < count;) {
     const AddressFault& first = faults[i];
     const auto is_alike = [&](const AddressFault& other) {
-      return other.site == first.site && other.state == first.state && other.why == first.why;
+      return other.site == first.site && other.state == first.state && other.why == first.why &&
+             other.port == first.port;
     };
     to.begin_object().key("addresses").begin_array();
     for (; i < count && is_alike(faults[i]); ++i) to.string(faults[i].address);
     to.end_array();
+    if (first.port != 0) to.key("port").number(first.port);
     if (!first.site.empty()) to.key("site").string(first.site);
     to.key("state").string(name_of(first.state));
     if (!first.why.empty()) to.key("why").string(truncate_utf8(first.why, kMaxEvidenceBytes));
@@ -178,6 +211,7 @@ void write(const ObserverHealthReport& view, JsonWriter& to) {
   if (view.network) {
     write_by_family(view.network->connectivity, kConnectivities, to);
     if (view.network->location) to.key("location").string(*view.network->location);
+    write_port_paths("clients", view.network->client_ports, to);
   }
   to.key("regions").begin_array();
   for (std::size_t i = 0; i < std::min(view.regions.size(), kMaxObservations); ++i)
@@ -194,6 +228,7 @@ Result<ObserverHealthReport> parse_health_view(const Json& json) {
   if (fields.has_member("reaches_origin")) view.reaches_origin = fields.read_bool("reaches_origin");
   if (fields.has_member(kFamilyKeys[0])) {
     view.network = ObserverNetwork{read_by_family<Connectivity>(fields, kConnectivities)};
+    if (fields.has_member("clients")) view.network->client_ports = read_port_paths(fields, "clients");
     if (fields.has_member("location")) {
       const bool is_named = !fields.read_string("location", 0, kMaxRegionBytes).empty();
       view.network->location = is_named ? read_edge_or_region_name(fields, "location") : "";

@@ -35,6 +35,7 @@ struct AddressFault {
   std::string site;     // the affected site; empty if the fault affects all sites
   AddressFaultState state = AddressFaultState::kDead;
   std::string why = {};
+  std::uint16_t port = 0;  // in an observation, the port that fails; 0 for all, and in a verdict
   bool operator==(const AddressFault&) const = default;
 };
 
@@ -48,6 +49,13 @@ inline std::size_t family_index(std::string_view host) {
 // Whether recent probes got timely answers of any status, in order of increasing severity.
 enum class PathState : std::uint8_t { kUnknown, kSteady, kChanging, kLossy, kFailing };
 
+// The state of the paths to one port.
+struct PortPaths {
+  std::uint16_t port = 0;
+  ByFamily<PathState> paths = {};
+  bool operator==(const PortPaths&) const = default;
+};
+
 // The state of an observer's own network, from worst to best.
 enum class Connectivity : std::uint8_t { kClientsLosePackets, kIsolated, kUnknown, kGood };
 
@@ -56,6 +64,8 @@ struct ObserverNetwork {
   ByFamily<Connectivity> connectivity = {Connectivity::kUnknown, Connectivity::kUnknown};
   // The probed region that the observer is in; empty if it is outside all of them; nullopt if unknown.
   std::optional<std::string> location = {};
+  // The paths from an edge's real clients to its ports; see health::ClientArrivals.
+  std::vector<PortPaths> client_ports = {};
   bool operator==(const ObserverNetwork&) const = default;
 };
 
@@ -69,8 +79,9 @@ struct HealthObservation {
   std::optional<std::vector<AddressFault>> faults = {};
   // Addresses of the region that the observer has no probe result for, and so does not vote on.
   std::vector<std::string> abstains = {};
-  // The path to the region's best address; nullopt from an older release.
+  // The path to the region's best address and port; nullopt from an older release.
   std::optional<ByFamily<PathState>> paths = {};
+  std::vector<PortPaths> worse_ports = {};  // the ports whose best addresses have worse paths
   bool operator==(const HealthObservation&) const = default;
 };
 
@@ -131,6 +142,7 @@ struct RegionHealthVerdict {
 };
 
 inline constexpr std::size_t kMaxObservations = 64;
+inline constexpr std::size_t kMaxPortPaths = 8;
 inline constexpr std::size_t kMaxVotes = 16;
 inline constexpr std::size_t kMaxFaults = 320;  // maximum number of address faults per region
 inline constexpr std::size_t kMaxEvidenceBytes = 300;
@@ -139,7 +151,7 @@ inline constexpr std::size_t kMaxEvidenceBytes = 300;
 bool are_same_faults(const std::vector<AddressFault>& a, const std::vector<AddressFault>& b);
 bool is_same_observation(const HealthObservation& a, const HealthObservation& b);
 
-// Sorts faults by site and address, and keeps only the worst fault for each pair.
+// Sorts faults by site, address and port, and keeps only the worst of those that share all three.
 void sort_and_dedup_faults(std::vector<AddressFault>& faults);
 
 // Writes the value as a JSON object, truncating overlong strings and lists so that it can always be parsed.

@@ -20,6 +20,13 @@ std::uint64_t tcp_rtt_us(int socket) {
   return info.tcpi_rtt;
 }
 
+std::uint32_t tcp_accept_delay_ms(int socket) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return 0;
+  return info.tcpi_rtt / 1000 + info.tcpi_last_ack_recv;
+}
+
 TcpSegmentCounts tcp_segment_counts(int socket) {
   // Offsets in the kernel's tcp_info. That of glibc ends too early, and the two headers conflict.
   constexpr std::size_t kTotalRetrans = 100 / 4, kDataSegsOut = 156 / 4;

@@ -9,6 +9,9 @@ namespace meridian {
 // Returns the smoothed RTT, or 0 if it is unknown or `socket` is not a TCP socket.
 std::uint64_t tcp_rtt_us(int socket);
 
+// Returns the RTT of a connection that was just accepted, plus the time for which it has waited for that.
+std::uint32_t tcp_accept_delay_ms(int socket);
+
 struct TcpSegmentCounts {
   std::uint32_t sent = 0;  // segments with data, including retransmissions
   std::uint32_t retransmitted = 0;

@@ -76,6 +76,77 @@ TEST(FaultAttribution, OnlyANameServerKnownToBeOutsideRefutesAnEdge) {
   }
 }
 
+// Returns an observation of a region with one address, which fails on the given port.
+wire::HealthObservation closed_port_of(const std::string& region, std::uint16_t port) {
+  wire::HealthObservation seen = probe_of(region, Path::kSteady);
+  seen.faults = {{"192.0.2.1", "", wire::AddressFaultState::kFailing, "no answer", port}};
+  seen.worse_ports = {{port, {Path::kFailing}}};
+  return seen;
+}
+
+TEST(FaultAttribution, FailuresOfDifferentPortsDoNotAddUp) {
+  for (const std::uint16_t port : {std::uint16_t{80}, std::uint16_t{443}}) {
+    const std::vector reports = {rated_edge("eu", Rating::kGood, {closed_port_of("us", 443)}),
+                                 rated_edge("ap", Rating::kGood, {closed_port_of("us", port)})};
+    EXPECT_EQ(HealthVoteCounter(reports).tally_votes_on_region("us").finds_failure(), port == 443);
+  }
+}
+
+TEST(FaultAttribution, TheClientsOfThePortDecideBetweenTwoRegions) {
+  const auto clients = {Path::kUnknown, Path::kSteady, Path::kFailing};
+  for (const bool is_mutual : {false, true}) {
+    for (const Path of_eu : clients) {
+      for (const Path of_us : clients) {
+        std::vector reports = {
+            rated_edge("eu", Rating::kGood, {closed_port_of("us", 443)}),
+            rated_edge("us", Rating::kGood,
+                       {is_mutual ? closed_port_of("eu", 443) : probe_of("eu", Path::kSteady)})};
+        reports[0].client_ports = {{80, {Path::kSteady}}, {443, {of_eu}}};
+        reports[1].client_ports = {{80, {Path::kSteady}}, {443, {of_us, Path::kSteady}}};
+        const VoteTally count = HealthVoteCounter(reports).tally_votes_on_region("us");
+        const bool is_proven =
+            is_mutual ? of_eu == Path::kSteady && of_us == Path::kFailing : of_us != Path::kSteady;
+        EXPECT_EQ(count.finds_failure(), is_proven);
+        EXPECT_EQ(count.doubt.empty(), is_proven);
+      }
+    }
+  }
+}
+
+TEST(FaultAttribution, AThirdLocationThatReachesOnlyOneOfTwoRegionsDecides) {
+  const std::vector reports = {rated_edge("eu", Rating::kGood, {probe_of("us", Path::kFailing)}),
+                               rated_edge("us", Rating::kGood, {probe_of("eu", Path::kFailing)}),
+                               rated_edge("office", Rating::kGood, {probe_of("eu", Path::kSteady)})};
+  EXPECT_TRUE(HealthVoteCounter(reports).tally_votes_on_region("us").finds_failure());
+  EXPECT_FALSE(HealthVoteCounter(reports).tally_votes_on_region("eu").finds_failure());
+}
+
+TEST(FaultAttribution, AClosedPortWaitsForTheAccusedRegionsOwnProbes) {
+  for (const bool is_mutual : {false, true}) {
+    HealthHysteresis hysteresis(1000, 0);
+    bool has_verdict = false;
+    for (std::int64_t now_ms = 0; now_ms < 3000; now_ms += 200) {
+      const std::vector reports = {rated_edge("eu", Rating::kGood, {closed_port_of("us", 443)}),
+                                   rated_edge("us", Rating::kGood,
+                                              {is_mutual && now_ms > 1500 ? closed_port_of("eu", 443)
+                                                                          : probe_of("eu", Path::kSteady)})};
+      const VoteTally count = HealthVoteCounter(reports).tally_votes_on_region("us");
+      has_verdict = hysteresis.verdict_if_changed("us", nullptr, 0, count, now_ms).has_value() || has_verdict;
+    }
+    EXPECT_EQ(has_verdict, !is_mutual);
+  }
+}
+
+TEST(FaultAttribution, PortsAndClientsSurviveTheWireFormat) {
+  wire::ObserverHealthReport view{500, 1, std::nullopt, {closed_port_of("us", 443)}};
+  view.network =
+      wire::ObserverNetwork{.client_ports = {{80, {Path::kSteady}}, {443, {Path::kUnknown, Path::kFailing}}}};
+  std::string text;
+  wire::JsonWriter writer(text);
+  write(view, writer);
+  EXPECT_EQ(wire::parse_health_view(*wire::Json::parse(text)).value(), view);
+}
+
 // Returns the relapses of a region after `outages` outages of 3 s.
 std::uint64_t relapses_after(std::int64_t outages, std::int64_t period_ms) {
   HealthHysteresis hysteresis(1000, 0);

@@ -24,8 +24,7 @@ class ControlNode final : public Program {
       name_servers.push_back(*SocketAddress::from_ip(fleet_.ip_of(server), 0));
     observers_.set_allowed_name_servers(name_servers);
     observers_.set_roster(roster_);
-    observers_.set_vote_callback(
-        std::bind_front(&control::HealthController::record_name_server_report, &health_));
+    observers_.set_health_controller(health_);
     health_.set_listed_regions(document.probes.listed_regions);
     health_.set_rules(document.probes.rules);
     maps_.set_fleet_inputs({1, document.steering, true});

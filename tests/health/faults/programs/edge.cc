@@ -109,8 +109,18 @@ class Edge final : public Program {
         if (passes(Sender::kClient, kFullPacketBytes) == 0) continue;  // the request never arrives
         ++traffic_.requests;
         ++traffic_.sampled[static_cast<std::size_t>(family)];
-        if (static_cast<double>(machine_.dice().below(1000)) >= clean * 1000)
-          ++traffic_.lossy[static_cast<std::size_t>(family)];
+        health::NewConnections& arrivals =
+            traffic_.new_connections[{flow.port, static_cast<std::size_t>(family)}];
+        ++arrivals.sampled;
+        const auto delay_ms = [&](Sender sender, std::size_t bytes) {
+          return network_.transport().latency_ms(flow) +
+                 environment_.schedule.impairment(flow, sender, bytes, network_.now_ms()).delay_ms;
+        };
+        arrivals.delay_ms += static_cast<std::uint64_t>(delay_ms(Sender::kServer, kFullPacketBytes) +
+                                                        delay_ms(Sender::kClient, kSmallPacketBytes));
+        if (static_cast<double>(machine_.dice().below(1000)) < clean * 1000) continue;
+        ++traffic_.lossy[static_cast<std::size_t>(family)];
+        ++arrivals.lossy;
       }
     }
   }

@@ -1,0 +1,68 @@
+#include "lib/health/client_arrivals.h"
+
+#include <algorithm>
+
+namespace meridian::health {
+namespace {
+
+constexpr std::size_t kArrivalWindowSeconds = 3;
+constexpr int kUsualSeconds = 600;
+constexpr double kMinArrivals = 4;
+// A delay of this much more than usual makes a probe of several round trips slow.
+constexpr double kMaxExtraDelayMs = 100;
+// This limit applies if the fault is older than the edge's process.
+constexpr double kMaxDelayMs = 500;
+
+}  // namespace
+
+void ClientArrivals::Average::add(double sample) {
+  count = std::min(count + 1, kUsualSeconds);
+  value += (sample - value) / count;
+}
+
+void ClientArrivals::record(const ClientTraffic& totals) {
+  window_.push_back(totals);
+  if (window_.size() <= kArrivalWindowSeconds) return;
+  ClientTraffic& first = window_.front();
+  const auto requests = static_cast<double>(totals.requests - first.requests);
+  for (const auto& [port, now] : totals.new_connections) {
+    const NewConnections& before = first.new_connections[port];
+    judge({now.sampled - before.sampled, now.lossy - before.lossy, now.delay_ms - before.delay_ms},
+          requests > 0 && 2 * requests >= requests_.value, paths_[port]);
+  }
+  requests_.add(requests);
+  window_.pop_front();
+}
+
+void ClientArrivals::judge(const NewConnections& recent, bool has_usual_requests, Path& path) {
+  const auto count = static_cast<double>(recent.sampled);
+  path.state = wire::PathState::kUnknown;
+  if (recent.sampled == 0) {
+    if (path.connections.value >= kMinArrivals) path.state = wire::PathState::kFailing;
+    // The fault must not soon become usual, although a failover keeps the clients away.
+    path.connections.value -= path.connections.value / kUsualSeconds;
+    return;
+  }
+  const double delay_ms = static_cast<double>(recent.delay_ms) / count;
+  const bool is_as_often = has_usual_requests && count >= std::max(kMinArrivals, path.connections.value / 2);
+  const bool is_as_quick = delay_ms <= std::min(kMaxDelayMs, path.delay_ms.value + kMaxExtraDelayMs);
+  if (is_as_often && is_as_quick && 4 * recent.lossy <= recent.sampled) path.state = wire::PathState::kSteady;
+  path.connections.add(count);
+  // A slow period must not become usual either.
+  if (is_as_quick || path.delay_ms.count == 0)
+    path.delay_ms.add(delay_ms);
+  else
+    path.delay_ms.value += (delay_ms - path.delay_ms.value) / kUsualSeconds;
+}
+
+std::vector<wire::PortPaths> ClientArrivals::ports() const {
+  std::vector<wire::PortPaths> ports;
+  for (const auto& [key, path] : paths_) {
+    if (path.state == wire::PathState::kUnknown) continue;
+    if (ports.empty() || ports.back().port != key.port) ports.push_back({key.port});
+    ports.back().paths[key.family] = path.state;
+  }
+  return ports;
+}
+
+}  // namespace meridian::health

@@ -1,0 +1,81 @@
+"""The connections of real clients decide between two regions whose probes of each other fail."""
+
+import contextlib
+import socket
+import ssl
+import subprocess
+import threading
+
+import pytest
+
+from conftest import until
+from lab_world import world  # noqa: F401  (fixture)
+
+FLEET = """
+regions:
+  - { name: eu, country: DE, addresses: [192.0.2.1] }
+  - { name: us, country: US, addresses: [203.0.113.1] }
+steering: { zone: cdn.example.test, ttl: 1s, name_servers: [ { name: ns.example.test } ] }
+sites: [ { name: shop, hosts: [www.example.test], origins: [ { url: "http://app.example.test" } ] } ]
+"""
+AROUND = """
+control: [us]
+name_servers: [us]
+places: [ { name: berlin, country: DE, resolvers: [plain] }, { name: boston, country: US, resolvers: [plain] } ]
+"""
+EU, US = "198.18.1.100", "198.18.2.100"
+
+
+@contextlib.contextmanager
+def clients(lab, place, address):
+    """Opens a TLS connection for each request, a few times a second. Yields the list of the responses' status lines."""
+    context = ssl.create_default_context(cafile=lab.map["ca"])
+    served, stop = [], threading.Event()
+
+    def request():
+        with lab.inside(place):
+            plain = socket.create_connection((address, 443), 1)
+        with plain, context.wrap_socket(plain, server_hostname="www.example.test") as connection:
+            connection.sendall(b"GET / HTTP/1.1\r\nHost: www.example.test\r\nConnection: close\r\n\r\n")
+            served.append(connection.recv(12))
+
+    def run():
+        while not stop.wait(0.1):
+            with contextlib.suppress(OSError):
+                request()
+
+    threads = [threading.Thread(target=run) for _ in range(2)]
+    for thread in threads:
+        thread.start()
+    try:
+        yield served
+    finally:
+        stop.set()
+        for thread in threads:
+            thread.join()
+
+
+def status(lab):
+    return subprocess.run([lab.state / "at", "us", "meridian", "--output", "json", "status"], capture_output=True, text=True, check=False).stdout
+
+
+@pytest.mark.long
+def test_clients_stay_where_they_are_served_and_leave_where_they_are_not(world, tmp_path, monkeypatch):  # noqa: F811
+    monkeypatch.setenv("MERIDIAN_GEO_DIR", str(tmp_path))
+    (tmp_path / "fleet.yaml").write_text(FLEET)
+    lab = world(AROUND, "--fleet", tmp_path / "fleet.yaml", "--https")
+
+    def answers():
+        return [lab.ask(place, "plain", "www.example.test") for place in ("berlin", "boston")]
+
+    until(lambda: answers() == [{EU}, {US}])
+    with clients(lab, "berlin", EU) as in_eu, clients(lab, "boston", US) as in_us:
+        until(lambda: min(len(in_eu), len(in_us)) > 80)
+        # To the observers in us, this fault of their own looks like a closed port of eu.
+        assert lab.say("fault direction=out,towards=regions,port=443 us") == ["ok"]
+        until(lambda: answers() != [{EU}, {US}] or "region-in-doubt" in status(lab))
+        assert answers() == [{EU}, {US}]
+        # The probes of both regions now fail on this port, and only the clients show the difference.
+        assert lab.say("fault direction=in,port=443 us") == ["ok"]
+        until(lambda: answers() != [{EU}, {US}])
+        until(lambda: answers() == [{EU}, {EU}])
