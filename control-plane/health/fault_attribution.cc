@@ -100,7 +100,7 @@ Blame FaultAttribution::compare_networks(const ProbeResultWithObserver& failure,
     if (observer.has_external_connectivity == false && defence.reaches_origin) return Blame::kUnknown;
     // If both ends have lost the origins while another port answers, the origins are down.
     const bool are_origins_down = std::max(own, theirs) == Connectivity::kIsolated &&
-                                  path == PathState::kFailing &&
+                                  (path == PathState::kFailing || path == PathState::kUnknown) &&
                                   failure.observation->state == wire::RegionHealthState::kUp;
     return is_credible || are_origins_down ? Blame::kTarget : Blame::kUnknown;
   }

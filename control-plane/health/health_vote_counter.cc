@@ -138,7 +138,7 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
     // Packet loss and delay take longer to show at the other end and at the origins than in probes.
     const wire::HealthObservation& seen = *decision.source.observation;
     const wire::PathState path = FaultAttribution::path_state(seen, scope);
-    const bool is_partial = path != wire::PathState::kSteady && seen.paths &&
+    const bool is_partial = path > wire::PathState::kSteady && seen.paths &&
                             (path != wire::PathState::kFailing || seen.state == RegionHealthState::kIll ||
                              !decision.why.starts_with("no answer"));
     outcome.doubt.clear();

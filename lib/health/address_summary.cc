@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 namespace meridian::health {
@@ -220,8 +221,11 @@ RegionPaths summarize_paths(const RegionProbeResults& readings, AddressFamily un
   if (unusable == AddressFamily::kNone && readings.needs_history) unusable = unproven_family(readings);
   RegionPaths paths;
   std::map<std::uint16_t, wire::ByFamily<wire::PathState>> by_port;
+  std::set<std::pair<std::uint16_t, std::size_t>> answered;  // ports and families
   for (const AddressProbeResults& address : readings.addresses) {
     if (unusable != AddressFamily::kNone && host_address_family(address.host) == unusable) continue;
+    if (address.probes->path().min_latency_ms())
+      answered.emplace(address.port, wire::family_index(address.host));
     const wire::PathState state = path_state_of(*address.probes);
     const auto keep_best = [&](wire::ByFamily<wire::PathState>& of_family) {
       wire::PathState& best = of_family[wire::family_index(address.host)];
@@ -231,8 +235,15 @@ RegionPaths summarize_paths(const RegionProbeResults& readings, AddressFamily un
     keep_best(paths.best);
     if (address.is_required) keep_best(by_port[address.port]);
   }
-  for (const auto& [port, states] : by_port) {
-    if (states[0] > paths.best[0] || states[1] > paths.best[1]) paths.worse_ports.push_back({port, states});
+  for (auto& [port, states] : by_port) {
+    bool is_worse = false;
+    for (std::size_t family = 0; family < states.size(); ++family) {
+      if (states[family] <= paths.best[family]) continue;
+      is_worse = true;
+      // A port that has never answered may be closed, so it says nothing about the path.
+      if (!answered.contains({port, family})) states[family] = wire::PathState::kUnknown;
+    }
+    if (is_worse) paths.worse_ports.push_back({port, states});
   }
   return paths;
 }
