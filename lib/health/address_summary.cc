@@ -52,6 +52,17 @@ wire::PathState path_state_of(const ProbeState& probes) {
   return probes.path().losses() > 0 ? wire::PathState::kLossy : is_new ? wire::PathState::kChanging : state;
 }
 
+// Returns true if an address of the family has required ports, and steady paths to all of them.
+bool has_steady_address(const RegionProbeResults& readings, std::size_t family) {
+  std::map<std::string_view, bool> is_steady;
+  for (const AddressProbeResults& each : readings.addresses) {
+    if (!each.is_required || wire::family_index(each.host) != family) continue;
+    bool& so_far = is_steady.try_emplace(each.host, true).first->second;
+    so_far = so_far && path_state_of(*each.probes) == wire::PathState::kSteady;
+  }
+  return std::ranges::any_of(is_steady, [](const auto& each) { return each.second; });
+}
+
 AddressFamily unproven_family(const RegionProbeResults& readings) {
   const bool has_ipv4 = collect_family_evidence(readings, AddressFamily::kIpv4).has_answered;
   if (has_ipv4 == collect_family_evidence(readings, AddressFamily::kIpv6).has_answered)
@@ -238,6 +249,8 @@ RegionPaths summarize_paths(const RegionProbeResults& readings, AddressFamily un
   for (auto& [port, states] : by_port) {
     bool is_worse = false;
     for (std::size_t family = 0; family < states.size(); ++family) {
+      // Addresses may have different ports.
+      if (has_steady_address(readings, family)) states[family] = paths.best[family];
       if (states[family] <= paths.best[family]) continue;
       is_worse = true;
       // A port that has never answered may be closed, so it says nothing about the path.

@@ -32,5 +32,24 @@ TEST(ServiceRank, FollowsTheOpenPortsInEveryCombination) {
   }
 }
 
+TEST(RegionPaths, APortIsSuspectOnlyIfItHasAnsweredAndNoAddressIsSteady) {
+  ProbeState open{HealthCheckRules()}, closed = open, never_open = open;
+  for (int i = 0; i < 20; ++i) {
+    open.record_probe({200});
+    closed.record_probe({i < 10 ? 200 : 0});
+    never_open.record_probe({0});
+  }
+  const auto port = [](const char* host, std::uint16_t number, const ProbeState& probes) {
+    return AddressProbeResults{.host = host, .probes = &probes, .is_required = true, .port = number};
+  };
+  RegionProbeResults results{"eu",
+                             {port("a", 80, open), port("a", 443, closed), port("a", 8443, never_open)}};
+  const std::vector<wire::PortPaths> expected = {{443, {wire::PathState::kFailing}},
+                                                 {8443, {wire::PathState::kUnknown}}};
+  EXPECT_EQ(summarize_paths(results, AddressFamily::kNone).worse_ports, expected);
+  results.addresses.push_back(port("b", 81, open));
+  EXPECT_TRUE(summarize_paths(results, AddressFamily::kNone).worse_ports.empty());
+}
+
 }  // namespace
 }  // namespace meridian::health
