@@ -88,15 +88,16 @@ void OriginReachabilityCheck::try_connect(const std::string& url, bool sends_pad
 }
 
 // A handshake also passes a path that drops full packets. The origin's kernel acknowledges the padding, so a
-// busy app does not fail the check. To the app, it is empty lines before a request, or an unfinished TLS
-// record.
+// busy app does not fail the check. To the app, it is an unfinished request line or TLS record, as from a
+// client that has left. Many servers reject empty lines.
 void OriginReachabilityCheck::send_padding(Attempt& attempt, const std::string& url,
                                            std::int64_t latency_ms) {
   // Two full segments are acknowledged without delay. The wait ends before a retransmission.
   constexpr std::size_t kPaddingBytes = 3000;
   constexpr std::int64_t kJitterMs = 150;
-  std::string padding = url.starts_with("https") ? "\x16\x03\x01\x10\x01" : "";
-  while (padding.size() < kPaddingBytes) padding += "\r\n";
+  std::string padding =
+      url.starts_with("https") ? "\x16\x03\x01\x10\x01" : "OPTIONS /.well-known/meridian/padding?";
+  padding.resize(kPaddingBytes, 'x');
   const iovec part{padding.data(), padding.size()};
   attempt.stream->write(&part, 1);
   attempt.acknowledgement = std::make_unique<Timer>(loop_, [this, &attempt, url, latency_ms] {
