@@ -9,7 +9,8 @@ using wire::PathState;
 
 // Any clients that are served outweigh those that are not.
 PathState combine_client_paths(PathState a, PathState b) {
-  return a == PathState::kSteady || b == PathState::kSteady ? PathState::kSteady : std::max(a, b);
+  if (are_served(a) == are_served(b)) return are_served(a) ? std::min(a, b) : std::max(a, b);
+  return are_served(a) ? a : b;
 }
 
 PathState clients_of(const ObserverReport& edge, ProbeScope scope) {
@@ -18,7 +19,7 @@ PathState clients_of(const ObserverReport& edge, ProbeScope scope) {
     for (std::size_t family = 0; family < paths.size(); ++family) {
       if ((scope.port != 0 && scope.port != port) || scope.family.value_or(family) != family) continue;
       // An edge that cannot fetch does not serve all clients that arrive.
-      if (paths[family] != PathState::kSteady || !edge.has_lost_fetches)
+      if (!are_served(paths[family]) || !edge.has_lost_fetches)
         found = combine_client_paths(found, paths[family]);
     }
   }
@@ -50,9 +51,20 @@ PathState ClientExperience::at(std::string_view region, ProbeScope scope, bool i
     if (address.empty()) worst_unplaced = std::max(worst_unplaced, clients_of(*edge, scope));
   }
   // Any edge whose address is unknown may be the one at this address.
-  if (!scope.address.empty() && unplaced != worst_unplaced) unplaced = PathState::kUnknown;
+  if (!scope.address.empty() && are_served(unplaced) != are_served(worst_unplaced))
+    unplaced = PathState::kUnknown;
   if (own != PathState::kUnknown || is_exact) return own;
-  return has_own_edge ? combine_client_paths(unplaced, others) : unplaced;
+  return has_own_edge && others != health::kRecentlyServed ? combine_client_paths(unplaced, others)
+                                                           : unplaced;
+}
+
+PathState ClientExperience::last_known(std::string_view region, ProbeScope scope) const {
+  PathState found = PathState::kUnknown;
+  for (const ObserverReport* const edge : reports_.late_observers()) {
+    if (edge->region == region && (scope.address.empty() || client_address(*edge, scope) == scope.address))
+      found = combine_client_paths(found, clients_of(*edge, scope));
+  }
+  return found;
 }
 
 bool ClientExperience::do_most_suffer(std::string_view region, ProbeScope scope) const {
@@ -75,6 +87,14 @@ bool ClientExperience::is_edge_silent(std::string_view region, ProbeScope scope)
            const std::string_view address = client_address(*each, scope);
            return each->is_edge && (address.empty() || address == scope.address);
          });
+}
+
+bool ClientExperience::has_failing_port(std::string_view region) const {
+  return std::ranges::any_of(reports_.observers_in(region), [](const ObserverReport* edge) {
+    return std::ranges::any_of(edge->client_ports, [](const wire::PortPaths& each) {
+      return std::ranges::max(each.paths) >= PathState::kLossy;
+    });
+  });
 }
 
 std::vector<std::pair<std::string, std::uint16_t>> ClientExperience::failing_ports(

@@ -7,24 +7,33 @@
 #include <vector>
 
 #include "control-plane/health/report_index.h"
+#include "lib/health/sparse_arrivals.h"
 
 namespace meridian::control {
+
+inline bool are_served(wire::PathState clients) {
+  return clients == wire::PathState::kSteady || clients == health::kRecentlyServed;
+}
 
 // Answers how real clients fare, according to the reports of their edges. Must not outlive the index.
 class ClientExperience {
  public:
   explicit ClientExperience(const ReportIndex& reports) : reports_(reports) {}
 
-  // Returns kSteady if the usual clients are served, kLossy if they are slow or lose packets, and kFailing if
-  // they have stopped arriving. If the edge at the scope's address has too few clients, the region's other
-  // edges speak for it, unless `is_exact`.
+  // Returns kSteady or kRecentlyServed if the usual clients are served, kLossy if they are slow or lose
+  // packets, and kFailing if they have stopped arriving. If the edge at the scope's address has too few
+  // clients, the region's other edges speak for it, unless `is_exact`.
   wire::PathState at(std::string_view region, ProbeScope scope, bool is_exact = false) const;
+  // Like at(), by the reports whose successors are overdue.
+  wire::PathState last_known(std::string_view region, ProbeScope scope) const;
   // Returns true if the clients of most of the region's edges are slow or lose packets.
   bool do_most_suffer(std::string_view region, ProbeScope scope) const;
   // Returns true if clients' requests are delayed on their way in, which no check of an origin can show.
   bool are_requests_delayed(std::string_view region) const;
   // Returns true if edges report from the region, and all of them from other addresses than the scope's.
   bool is_edge_silent(std::string_view region, ProbeScope scope) const;
+  // Returns true if the clients of any port suffer, or have stopped arriving.
+  bool has_failing_port(std::string_view region) const;
   // Returns the addresses and ports whose clients suffer, or have stopped arriving.
   std::vector<std::pair<std::string, std::uint16_t>> failing_ports(std::string_view region) const;
   // Returns the addresses whose edges know that they do not serve well.

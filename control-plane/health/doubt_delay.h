@@ -11,8 +11,9 @@ namespace meridian::control {
 enum class VoteClarity : std::uint8_t {
   kWorks,
   kInDoubt,
-  kFailsPartly,  // one location finds loss or delay, and the evidence about its own network is statistical
-  kFailsAlone,   // one location gets no answer, and the target's observers may be about to say the same of it
+  kFailsUnheard,  // the target's edges are not heard, and the only witness has lost other targets too
+  kFailsPartly,   // one location finds loss or delay, and the evidence about its own network is statistical
+  kFailsAlone,  // one location gets no answer, and the target's observers may be about to say the same of it
   kFails,
 };
 
@@ -34,7 +35,11 @@ class DoubtDelay {
     if (votes == VoteClarity::kFailsAlone && votes_ <= VoteClarity::kInDoubt)
       doubt_ms_ = std::max(doubt_ms_, settle_ms * 9 / 4);
     if (votes == VoteClarity::kFailsPartly && !std::exchange(was_partial_, true)) restart(settle_ms);
-    is_over_ = doubt_ms_ <= settle_ms * 5 / 4;
+    // A lossy path delivers some reports in this time.
+    const std::int64_t hearing_ms = 4 * settle_ms;
+    failing_ms_ = votes_ <= VoteClarity::kInDoubt ? 0 : failing_ms_ + elapsed_ms;
+    is_over_ =
+        doubt_ms_ <= settle_ms * 5 / 4 && (votes != VoteClarity::kFailsUnheard || failing_ms_ >= hearing_ms);
     recorded_ms_ = now_ms;
     votes_ = votes;
   }
@@ -46,7 +51,7 @@ class DoubtDelay {
  private:
   VoteClarity votes_ = VoteClarity::kWorks;
   std::optional<std::int64_t> recorded_ms_;
-  std::int64_t doubt_ms_ = 0;
+  std::int64_t doubt_ms_ = 0, failing_ms_ = 0;
   bool is_over_ = true;
   bool was_partial_ = false;
 };

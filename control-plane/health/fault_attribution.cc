@@ -17,9 +17,15 @@ bool reports_directly(const ObserverReport* observer) { return observer->is_edge
 
 // Returns true if the target refuses connections and its reports have paused. A relayed report stays on time
 // for over two seconds, and so can outlive its sender.
-bool has_probably_exited(const wire::HealthObservation& seen, const ReportIndex& reports) {
+bool has_probably_exited(const ProbeResultWithObserver& failure, const ReportIndex& reports) {
+  const wire::HealthObservation& seen = *failure.observation;
   constexpr std::int64_t kMaxPauseMs = 1300;
-  return seen.state == wire::RegionHealthState::kDead && seen.why.ends_with("Connection refused") &&
+  // The reports in answers to probes have no error texts.
+  const auto is_refused = [](const auto& each) {
+    return each.observation->why.ends_with("Connection refused");
+  };
+  return seen.state == wire::RegionHealthState::kDead && !failure.is_inside() &&
+         std::ranges::any_of(reports.observations_of(seen.region), is_refused) &&
          std::ranges::none_of(reports.observers_in(seen.region), [](const ObserverReport* each) {
            return each->is_edge && each->age_ms <= kMaxPauseMs;
          });
@@ -32,23 +38,29 @@ Blame FaultAttribution::attribute(const ProbeResultWithObserver& failure, ProbeS
   if (is_answer) return Blame::kTarget;
   const bool is_path_steady = path_state(*failure.observation, scope) == PathState::kSteady;
   // Probes stand in for clients, so the target's real clients have the last word.
-  const PathState clients = clients_.at(failure.observation->region, scope, is_path_steady);
-  if (clients == PathState::kSteady) return Blame::kRefuted;
+  PathState clients = clients_.at(failure.observation->region, scope, is_path_steady);
+  if (are_served(clients)) return Blame::kRefuted;
   // When a link loses packets, the defence may be overdue for the same reason.
   if (failure.report->is_late) return Blame::kUnknown;
   // The network is not the cause if the next address answers.
   if (is_path_steady) return Blame::kTarget;
-  // A region that has lost the origins could not serve the clients that it would take.
-  if (clients == PathState::kUnknown && clients_.has_lost_origins(failure.report->region) &&
-      clients_.can_fetch(failure.observation->region) && !has_probably_exited(*failure.observation, reports_))
-    return Blame::kUnknown;
+  if (clients == PathState::kUnknown && !has_probably_exited(failure, reports_)) {
+    clients = clients_.last_known(failure.observation->region, scope);
+    if (are_served(clients)) return Blame::kUnknown;
+    // A region that has lost the origins could not serve the clients that it would take.
+    if (clients_.has_lost_origins(failure.report->region) && clients_.can_fetch(failure.observation->region))
+      return Blame::kUnknown;
+  }
   const Blame blame = compare_networks(failure, scope);
   if (clients == PathState::kUnknown || blame == Blame::kTarget) return blame;
   // The clients of the target suffer, and those of the observer do not.
-  if (!failure.is_inside() &&
-      clients_.at(failure.report->region, {scope.family, scope.port}) == PathState::kSteady)
-    return Blame::kTarget;
+  if (!failure.is_inside() && serves_clients(*failure.report, scope)) return Blame::kTarget;
   return blame;
+}
+
+// Returns true if the observer's region serves its own clients on the scope's port and family.
+bool FaultAttribution::serves_clients(const ObserverReport& observer, ProbeScope scope) const {
+  return are_served(clients_.at(observer.region, {scope.family, scope.port}));
 }
 
 // Returns true if the observer reaches no region, although others reach one, or it is inside one and no other
@@ -118,10 +130,12 @@ Blame FaultAttribution::compare_networks(const ProbeResultWithObserver& failure,
     return Blame::kTarget;
   const bool lacks_family = theirs == Connectivity::kUnknown && defence.is_good_in_any_family;
   // The loss of the origins does not explain the failure of one port while another works.
-  if (path_state(*failure.observation, {scope.family}) == PathState::kSteady && !defence.misses_third_regions)
+  if (path_state(*failure.observation, {scope.family}) == PathState::kSteady &&
+      !defence.misses_third_regions && !serves_clients(observer, scope))
     return Blame::kPath;
-  if (own == Connectivity::kGood && (theirs == Connectivity::kIsolated || lacks_family))
-    return Blame::kTarget;
+  const bool is_cleared =
+      own == Connectivity::kGood || (own == Connectivity::kUnknown && serves_clients(observer, scope));
+  if (is_cleared && (theirs == Connectivity::kIsolated || lacks_family)) return Blame::kTarget;
   return std::min(own, theirs) >= Connectivity::kUnknown ? Blame::kPath : Blame::kUnknown;
 }
 
@@ -149,7 +163,9 @@ FaultAttribution::Defence FaultAttribution::hear_target(const ProbeResultWithObs
     const wire::HealthObservation* const back = find_observation(*observer, accuser);
     if (back == nullptr) continue;
     const PathState path = path_state(*back, scope);
-    if (path >= PathState::kLossy) ++failing_lead;
+    if (path >= PathState::kLossy ||
+        (path == PathState::kUnknown && scope.port != 0 && back->shows_failure()))
+      ++failing_lead;
     if (path == PathState::kSteady) --failing_lead;
   }
   defence.fails_too = failing_lead > 0;
@@ -171,7 +187,11 @@ Connectivity FaultAttribution::connectivity(const ObserverReport& observer, std:
         (scope.family && reaches_target && each.state == wire::RegionHealthState::kDead))
       continue;
     if (path == PathState::kSteady && !is_own) ++reached;
-    if (path < PathState::kLossy) continue;
+    // A region whose own clients fail explains the failure itself.
+    if (path < PathState::kLossy ||
+        (!is_own && clients_.at(each.region, {scope.family, scope.port}) >= PathState::kLossy &&
+         serves_clients(observer, scope)))
+      continue;
     ++missed;
     const bool is_alive = each.state == wire::RegionHealthState::kUp ||
                           std::ranges::any_of(reports_.observers_in(each.region), &ObserverReport::is_edge);
@@ -224,6 +244,21 @@ std::optional<bool> FaultAttribution::is_reached_by_others(std::string_view regi
     if (path != PathState::kUnknown) ++(path == PathState::kSteady ? yes : no);
   }
   return yes + no > 0 ? std::optional(yes >= no) : std::nullopt;
+}
+
+bool FaultAttribution::may_be_cut_off(const ProbeResultWithObserver& failure, ProbeScope scope) const {
+  const ObserverReport& observer = *failure.report;
+  if (!observer.connectivity || path_state(*failure.observation, scope) == PathState::kSteady ||
+      std::ranges::any_of(reports_.observers_in(failure.observation->region), &ObserverReport::is_edge))
+    return false;
+  bool misses_others = is_isolated(observer);
+  for (const wire::HealthObservation& each : observer.observations) {
+    if (&each == failure.observation) continue;
+    const bool is_reached = path_state(each, scope) == PathState::kSteady;
+    if (is_reached && each.region != observer.region) return false;
+    misses_others = misses_others || !is_reached;
+  }
+  return misses_others;
 }
 
 bool FaultAttribution::may_object(std::string_view region, ProbeScope scope) const {

@@ -27,6 +27,9 @@ class FaultAttribution {
 
   // `is_answer` is true if the failure is the content of a response.
   Blame attribute(const ProbeResultWithObserver& failure, ProbeScope scope, bool is_answer = false) const;
+  // Returns true if the target's edges are not heard, and the observer has lost all other regions or the
+  // origins too.
+  bool may_be_cut_off(const ProbeResultWithObserver& failure, ProbeScope scope) const;
   // Returns true if the region's own observers may yet show that a failure is not its fault.
   bool may_object(std::string_view region, ProbeScope scope) const;
 
@@ -39,6 +42,7 @@ class FaultAttribution {
     bool misses_third_regions = false;
   };
   Blame compare_networks(const ProbeResultWithObserver& failure, ProbeScope scope) const;
+  bool serves_clients(const ObserverReport& observer, ProbeScope scope) const;
   bool is_blind(const ObserverReport& observer, ProbeScope scope) const;
   Defence hear_target(const ProbeResultWithObserver& failure, ProbeScope scope) const;
   wire::Connectivity connectivity(const ObserverReport& observer, std::string_view target,

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "lib/health/fault_reasons.h"
 #include "lib/wire/text.h"
 
 namespace meridian::control {
@@ -114,9 +115,15 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
   const auto is_outside = [](const Ballot& each) {
     return each.source.report->is_located && !each.source.is_inside();
   };
-  prefer_ballots(ballots, [](const Ballot& each) { return !each.source.is_inside(); });
+  // A failure that shows even from inside is evidence against any observer that is served.
+  const bool is_disputed = std::ranges::any_of(
+      ballots, [&](const Ballot& each) { return is_outside(each) && !is_failure(each) && !each.is_weak; });
+  const auto confirms = [&](const Ballot& each) {
+    return is_disputed && each.source.is_inside() && is_failure(each);
+  };
+  prefer_ballots(ballots, [&](const Ballot& each) { return !each.source.is_inside() || confirms(each); });
   if (std::ranges::any_of(ballots, [](const Ballot& each) { return each.source.report->is_edge; }))
-    prefer_ballots(ballots, is_outside);
+    prefer_ballots(ballots, [&](const Ballot& each) { return is_outside(each) || confirms(each); });
   outcome.is_from_inside = std::ranges::none_of(ballots, is_outside);
   bool is_decidable = prefer_ballots(ballots, [](const Ballot& each) { return !each.is_weak; });
 
@@ -125,9 +132,9 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
   std::vector<Ballot> divided;
   for (auto& [location, cast] : by_location) {
     // The observers of a location share the path, so if one is served, the others have faults of their own.
+    prefer_ballots(cast, [](const Ballot& each) { return each.is_site_error; });
     const auto served = std::ranges::find_if_not(cast, is_failure);
-    if (served != cast.end() && std::ranges::any_of(cast, is_failure) &&
-        std::ranges::none_of(cast, &Ballot::is_site_error))
+    if (served != cast.end() && std::ranges::any_of(cast, is_failure))
       divided.push_back(*served);
     else
       outcome.votes.push_back(majority_ballot(std::move(cast)));
@@ -145,6 +152,8 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
   Ballot& decision = outcome.decision.emplace(majority_ballot(outcome.votes));
   // A target that has lost its paths to most locations is at fault, but one path has two ends.
   outcome.is_partition = decision.severity > 0 && decision.blame == Blame::kPath && outcome.votes.size() == 1;
+  if (decision.severity > 0 && decision.blame == Blame::kRefuted)
+    outcome.is_partition = clients_.at(decision.source.observation->region, scope) == health::kRecentlyServed;
   if (outcome.is_partition || decision.blame == Blame::kRefuted) decision.severity = 0;
   if (decision.severity > 0) {
     // Packet loss and delay take longer to show at the other end and at the origins than in probes.
@@ -160,6 +169,8 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
         attribution_.may_object(seen.region, scope))
       outcome.clarity = VoteClarity::kFailsAlone;
     if (is_partial && !decision.is_site_error) outcome.clarity = VoteClarity::kFailsPartly;
+    if (failures == 1 && !decision.is_answer && attribution_.may_be_cut_off(decision.source, scope))
+      outcome.clarity = VoteClarity::kFailsUnheard;
     outcome.is_implied = std::ranges::all_of(ballots, &Ballot::is_implied);
     return outcome;
   }
@@ -170,6 +181,36 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
 }
 
 VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) const {
+  VoteTally count = count_ballots(region);
+  if (count.finds_failure()) return count;
+  const bool keeps_verdict = count.is_inconclusive || count.is_from_inside || !count.addresses ||
+                             !count.addresses->undecided.empty();
+  if (keeps_verdict && is_last_resort(region)) {
+    count.is_inconclusive = count.is_from_inside = false;
+    if (!count.addresses) count.addresses.emplace();
+    std::erase_if(count.addresses->undecided, [&](const std::string& address) {
+      return !clients_.is_edge_silent(region, Target{"", address}.scope());
+    });
+  }
+  if (count.doubt.empty()) count.doubt = find_doubt_in_clients(region);
+  return count;
+}
+
+// A verdict outlasts its witnesses, but only while clients have a better region to go to.
+bool HealthVoteCounter::is_last_resort(std::string_view region) const {
+  bool has_others = false, do_all_fail = true;
+  for (const auto& [other, seen] : reports_.observations_by_region()) {
+    if (other == region) continue;
+    const VoteTally count = count_ballots(other);
+    has_others = true;
+    if (count.state != RegionHealthState::kUp) continue;
+    if (!count.is_inconclusive && !count.finds_failure() && !clients_.has_lost_origins(other)) return false;
+    do_all_fail = false;
+  }
+  return (has_others && do_all_fail && clients_.can_fetch(region)) || clients_.is_last_resort(region);
+}
+
+VoteTally HealthVoteCounter::count_ballots(std::string_view region) const {
   std::vector<Ballot> ballots;
   for (const ProbeResultWithObserver& each : reports_.observations_of(region))
     ballots.push_back({each, static_cast<int>(each.observation->state), each.observation->why});
@@ -197,19 +238,13 @@ VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) cons
       count.unreachable_from.push_back(voter.region);
   }
   if (count.state != RegionHealthState::kDead) tally_votes_on_addresses(region, count);
-  if (count.finds_failure()) return count;
-  if (clients_.is_last_resort(region)) {
-    count.is_inconclusive = count.is_from_inside = false;
-    count.addresses.emplace();
-  }
-  if (count.doubt.empty()) count.doubt = find_doubt_in_clients(region);
   return count;
 }
 
 std::string HealthVoteCounter::find_doubt_in_clients(std::string_view region) const {
   if (clients_.do_most_suffer(region, {}))
     return std::string(region) + ": its own clients lose many more packets than usual";
-  if (clients_.failing_ports(region).empty()) return {};
+  if (!clients_.has_failing_port(region)) return {};
   for (const auto& [report, seen] : reports_.observations_of(region)) {
     if (seen->shows_failure())
       return report->observer + ": its probes fail, and clients have stopped arriving";
@@ -249,7 +284,9 @@ void HealthVoteCounter::tally_votes_on_addresses(std::string_view region, VoteTa
     Outcome outcome = decide(ballots_on_address(voters, target), target.scope());
     if (outcome.is_implied && without_clients.contains(target))
       outcome.decision->severity = severity_of(wire::AddressFaultState::kFailing);
-    else if (outcome.is_implied && !is_region_refuted)
+    else if (outcome.is_implied &&
+             !(is_region_refuted && (clients_.is_edge_silent(region, target.scope()) ||
+                                     clients_.at(region, target.scope()) >= wire::PathState::kLossy)))
       outcome = {};
     if (count.doubt.empty() && count.state == RegionHealthState::kUp) count.doubt = outcome.doubt;
     count.is_refuted = count.is_refuted || outcome.is_refuted;
@@ -289,7 +326,8 @@ std::vector<HealthVoteCounter::Ballot> HealthVoteCounter::ballots_on_address(
     if (std::ranges::count(seen.abstains, address) > 0 && std::ranges::none_of(*seen.faults, is_of_site)) {
       // Slow probes may mean overload, for which clients leave gradually. Retransmissions show packet loss.
       if (site.empty() && seen.state == RegionHealthState::kIll &&
-          clients_.do_most_suffer(seen.region, target.scope()))
+          (clients_.do_most_suffer(seen.region, target.scope()) ||
+           clients_.at(seen.region, target.scope()) == wire::PathState::kFailing))
         ballots.push_back({each, severity_of(wire::AddressFaultState::kFailing), seen.why});
       continue;
     }
@@ -308,7 +346,8 @@ std::vector<HealthVoteCounter::Ballot> HealthVoteCounter::ballots_on_address(
       ballot.is_answer =
           !fault.site.empty()
               ? ballot.is_site_error || path_state(seen, target.scope()) == wire::PathState::kSteady
-              : !fault.why.starts_with("no answer") && !fault.why.starts_with("took");
+              : !fault.why.starts_with("no answer") && !fault.why.starts_with("took") &&
+                    fault.why != health::kStrandedReason;
     }
     // An observer that cannot reach the address, or one of its ports, may miss the failure of a site.
     const bool misses_port = std::ranges::any_of(*seen.faults, [&](const wire::AddressFault& fault) {

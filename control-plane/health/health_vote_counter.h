@@ -76,6 +76,8 @@ class HealthVoteCounter {
   struct Ballot;
   struct Outcome;
 
+  VoteTally count_ballots(std::string_view region) const;
+  bool is_last_resort(std::string_view region) const;
   Outcome decide(std::vector<Ballot> ballots, ProbeScope scope) const;
   void attribute_failures(std::vector<Ballot>& ballots, ProbeScope scope, Outcome& to) const;
   std::string find_doubt_in_clients(std::string_view region) const;

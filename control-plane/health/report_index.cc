@@ -38,7 +38,7 @@ bool is_isolated(const ObserverReport& observer) {
 
 ReportIndex::ReportIndex(std::span<const ObserverReport> reports) {
   for (const ObserverReport& report : reports) {
-    if (!report.is_late) observers_by_region_[report.region].push_back(&report);
+    (report.is_late ? late_observers_ : observers_by_region_[report.region]).push_back(&report);
     for (const wire::HealthObservation& each : report.observations)
       observations_by_target_[each.region].push_back({&report, &each});
   }

@@ -30,6 +30,8 @@ class ReportIndex {
   explicit ReportIndex(std::span<const ObserverReport> reports);
 
   const std::vector<ProbeResultWithObserver>& observations_of(std::string_view region) const;
+  const auto& observations_by_region() const { return observations_by_target_; }
+  const Observers& late_observers() const { return late_observers_; }
   // These two leave out the observers whose reports are late.
   const Observers& observers_in(std::string_view region) const;
   const std::map<std::string_view, Observers>& observers_by_region() const { return observers_by_region_; }
@@ -37,6 +39,7 @@ class ReportIndex {
  private:
   std::map<std::string_view, std::vector<ProbeResultWithObserver>> observations_by_target_;
   std::map<std::string_view, Observers> observers_by_region_;
+  Observers late_observers_;
 };
 
 }  // namespace meridian::control

@@ -163,7 +163,7 @@ void list_faults(const HostStates& hosts, wire::HealthObservation& to) {
     PortGrade worst =
         host.is_known() && !is_worse && has_reference ? PortGrade::kServes : PortGrade::kUndecided;
     for (const AddressProbeResults* const each : host.required_ports) {
-      const PortGrade grade = grade_port(*each->probes, host, to.state, has_reference);
+      const PortGrade grade = grade_port(*each->probes, host, to.state, has_reference || each->fails_alone);
       if (grade == PortGrade::kFails)
         to.faults->push_back(
             {address, "", AddressFaultState::kFailing, each->probes->failure_reason(), each->port});

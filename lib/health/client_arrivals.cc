@@ -19,7 +19,22 @@ bool is_about_usual(double count, double usual) {
   return count > 0 && count >= std::max(usual / 2, 0.8 * usual - 2 * std::sqrt(usual));
 }
 
+NewConnections arrivals_since(const NewConnections& before, const NewConnections& now) {
+  return {now.sampled - before.sampled, now.lossy - before.lossy, now.delay_ms - before.delay_ms};
+}
+
 }  // namespace
+
+bool ClientArrivals::Path::is_quiet() const { return connections.value < 1.25 * kMinArrivals; }
+
+SparseArrivals::Second ClientArrivals::classify(const NewConnections& second, const Path& path) {
+  using enum SparseArrivals::Second;
+  if (second.sampled == 0) return kIdle;
+  // Single clients differ more than their averages do.
+  const double limit_ms = std::min(kMaxDelayMs, path.delay_ms.value + 3 * kMaxExtraDelayMs);
+  const bool is_slow = static_cast<double>(second.delay_ms) > limit_ms * static_cast<double>(second.sampled);
+  return is_slow || 4 * second.lossy > second.sampled ? kImpaired : kServed;
+}
 
 void ClientArrivals::Average::add(double sample) {
   count = std::min(count + 1, kUsualSeconds);
@@ -27,14 +42,17 @@ void ClientArrivals::Average::add(double sample) {
 }
 
 void ClientArrivals::record(const ClientTraffic& totals) {
+  for (const auto& [port, now] : totals.new_connections) {
+    const NewConnections before = window_.empty() ? NewConnections() : window_.back().new_connections[port];
+    paths_[port].sparse.record(classify(arrivals_since(before, now), paths_[port]));
+  }
   window_.push_back(totals);
   if (window_.size() <= kArrivalWindowSeconds) return;
   ClientTraffic& first = window_.front();
   const auto requests = static_cast<double>(totals.requests - first.requests);
   for (const auto& [port, now] : totals.new_connections) {
-    const NewConnections& before = first.new_connections[port];
-    judge({now.sampled - before.sampled, now.lossy - before.lossy, now.delay_ms - before.delay_ms},
-          is_about_usual(requests, requests_.value), paths_[port]);
+    judge(arrivals_since(first.new_connections[port], now), is_about_usual(requests, requests_.value),
+          paths_[port]);
   }
   requests_.add(requests);
   window_.pop_front();
@@ -64,11 +82,21 @@ void ClientArrivals::judge(const NewConnections& recent, bool has_usual_requests
 }
 
 std::vector<wire::PortPaths> ClientArrivals::ports() const {
+  const auto state_of = [](const Path& path) {
+    return path.state == wire::PathState::kUnknown && path.is_quiet() ? path.sparse.state() : path.state;
+  };
+  // One answer serves all ports, so a few clients on one of them must not hide the failure of another.
+  wire::ByFamily<bool> is_suspect = {};
+  for (const auto& [key, path] : paths_) {
+    const bool is_served = state_of(path) == wire::PathState::kSteady || state_of(path) == kRecentlyServed;
+    if (!is_served && path.sparse.is_in_regular_use()) is_suspect[key.family] = true;
+  }
   std::vector<wire::PortPaths> ports;
   for (const auto& [key, path] : paths_) {
-    if (path.state == wire::PathState::kUnknown) continue;
+    const wire::PathState state = state_of(path);
+    if (state == wire::PathState::kUnknown || (state == kRecentlyServed && is_suspect[key.family])) continue;
     if (ports.empty() || ports.back().port != key.port) ports.push_back({key.port});
-    ports.back().paths[key.family] = path.state;
+    ports.back().paths[key.family] = state;
   }
   return ports;
 }

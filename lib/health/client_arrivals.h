@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "lib/health/client_evidence.h"
+#include "lib/health/sparse_arrivals.h"
 #include "lib/wire/verdict.h"
 
 namespace meridian::health {
@@ -17,7 +18,8 @@ class ClientArrivals {
   // Call once a second.
   void record(const ClientTraffic& totals);
   // A path is kSteady if clients connect about as often, as quickly and as cleanly as usual, and kFailing if
-  // they have stopped connecting. Ports with too few clients or with other changes are left out.
+  // they have stopped connecting. Ports with other changes are left out. SparseArrivals judges those with few
+  // clients.
   std::vector<wire::PortPaths> ports() const;
 
  private:
@@ -30,7 +32,11 @@ class ClientArrivals {
   struct Path {
     Average connections, delay_ms;  // in one window, and of one connection
     wire::PathState state = wire::PathState::kUnknown;
+    SparseArrivals sparse;
+    // Chance alone can take such a port below the minimum for kSteady.
+    bool is_quiet() const;
   };
+  static SparseArrivals::Second classify(const NewConnections& second, const Path& path);
   static void judge(const NewConnections& recent, bool has_usual_requests, Path& path);
 
   std::deque<ClientTraffic> window_;

@@ -82,36 +82,17 @@ void OriginReachabilityCheck::try_connect(const std::string& url, bool sends_pad
       const std::int64_t latency_ms = loop_.clock().mono_ms() - began_ms;
       attempt.is_done = !stream || !sends_padding;
       if (attempt.is_done) return record_result(url, stream ? stream->get() : nullptr, latency_ms);
-      attempt.stream = *std::move(stream);
-      send_padding(attempt, url, latency_ms);
+      attempt.padding = std::make_unique<FullPacketProbe>(
+          loop_, *std::move(stream), url.starts_with("https"), latency_ms,
+          [this, &attempt, url, latency_ms](FullPacketProbe::Delivery delivery, const Stream& used) {
+            attempt.is_done = true;
+            record_result(url, delivery == FullPacketProbe::Delivery::kNone ? nullptr : &used, latency_ms);
+          });
     };
     attempt.connecting =
         connect_to_host(loop_, *attempt.resolver, {server.host, server.port}, options, unanswered_, done);
   };
   attempt.resolving = resolver_->resolve(server.host, server.port, connect);
-}
-
-// A handshake also passes a path that drops full packets. The origin's kernel acknowledges the padding, so a
-// busy app does not fail the check. To the app, it is an unfinished request line or TLS record, as from a
-// client that has left. Many servers reject empty lines.
-void OriginReachabilityCheck::send_padding(Attempt& attempt, const std::string& url,
-                                           std::int64_t latency_ms) {
-  // Two full segments are acknowledged without delay. The wait ends before a retransmission.
-  constexpr std::size_t kPaddingBytes = 3000;
-  constexpr std::int64_t kJitterMs = 150;
-  std::string padding =
-      url.starts_with("https") ? "\x16\x03\x01\x10\x01" : "OPTIONS /.well-known/meridian/padding?";
-  padding.resize(kPaddingBytes, 'x');
-  const iovec part{padding.data(), padding.size()};
-  attempt.stream->write(&part, 1);
-  attempt.acknowledgement = std::make_unique<Timer>(loop_, [this, &attempt, url, latency_ms] {
-    const std::unique_ptr<Stream> stream = std::move(attempt.stream);
-    const bool has_arrived = stream->unacked_bytes() < kPaddingBytes || stream->is_unfit_for_reuse();
-    if (!has_arrived) stream->reset_on_close();
-    attempt.is_done = true;
-    record_result(url, has_arrived ? stream.get() : nullptr, latency_ms);
-  });
-  attempt.acknowledgement->arm(latency_ms + kJitterMs);
 }
 
 void OriginReachabilityCheck::record_result(const std::string& url, const Stream* stream,

@@ -12,6 +12,7 @@
 #include "lib/health/path_history.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/net/socket/connect_any.h"
+#include "lib/net/socket/full_packet_probe.h"
 
 namespace meridian::probe {
 
@@ -59,12 +60,10 @@ class OriginReachabilityCheck {
     std::shared_ptr<Resolver> resolver;
     std::unique_ptr<AsyncOperation> resolving = {};
     std::unique_ptr<AsyncOperation> connecting = {};
-    std::unique_ptr<Stream> stream = {};
-    std::unique_ptr<Timer> acknowledgement = {};
+    std::unique_ptr<FullPacketProbe> padding = {};
     bool is_done = false;
   };
   void try_connect(const std::string& url, bool sends_padding);
-  void send_padding(Attempt& attempt, const std::string& url, std::int64_t latency_ms);
   // `stream` is nullptr after a failure.
   void record_result(const std::string& url, const Stream* stream, std::int64_t latency_ms);
 

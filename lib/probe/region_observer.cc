@@ -51,12 +51,18 @@ std::vector<std::string> regions_probed_by(const std::string& self, const std::s
   return seen;
 }
 
-// Returns, for each family, the edge's only host if observers probe it.
-wire::ByFamily<std::string> sole_probed_hosts(const ObservedEdge& edge,
+// Returns, for each family, the edge's only host if observers probe it. The only edge of a region also has
+// those of a family that it does not declare.
+wire::ByFamily<std::string> sole_probed_hosts(const ObservedEdge& edge, bool is_alone,
                                               const std::vector<std::string>& probed) {
   wire::ByFamily<std::set<std::string>> hosts;
   for (const std::string& url : edge.addresses)
     hosts[wire::family_index(url_host(url))].insert(url_host(url));
+  const auto declared = hosts;
+  for (const std::string& url : probed) {
+    const std::size_t family = wire::family_index(url_host(url));
+    if (is_alone && declared[family].empty()) hosts[family].insert(url_host(url));
+  }
   wire::ByFamily<std::string> sole;
   for (std::size_t i = 0; i < sole.size(); ++i) {
     if (hosts[i].size() == 1 && std::ranges::count(probed, *hosts[i].begin(), url_host) > 0)
@@ -133,7 +139,7 @@ void RegionHealthObserver::configure(const ObserverConfig& config) {
   const auto self = std::ranges::find(config.edges, parts_.self, &ObservedEdge::name);
   client_addresses_ = {};
   if (!is_node_ && self != config.edges.end())
-    client_addresses_ = sole_probed_hosts(*self, addresses[self->region]);
+    client_addresses_ = sole_probed_hosts(*self, declared[self->region].size() == 1, addresses[self->region]);
   for (const health::HealthObserverCandidate& node : config.nodes) {
     if (node.name == parts_.self) own_region_ = node.region;
   }

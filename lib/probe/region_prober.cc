@@ -26,6 +26,8 @@ struct RegionProber::Target {
   bool is_isolated = false;
   std::int64_t stranded_ms = 0;  // for how long the responses have said so
   std::int64_t unstranded_at_ms = 0;
+  bool has_other_succeeded = false;  // since the last probe of this target
+  unsigned lone_failures = 0;        // the failures in a row for which that was true
   bool accepts_padding = true;
   unsigned small_left = 0;  // small probes before the next large one
   unsigned large_left = 1;  // large probes that must be answered before small ones resume
@@ -140,6 +142,12 @@ void RegionProber::on_response(Target& target, const PeriodicProber::Response& r
   has_ever_succeeded_ = has_ever_succeeded_ || target.probes.has_ever_succeeded() || probe.has_reached_edge;
   const std::int64_t now_ms = context_.loop.clock().mono_ms();
   if (!was_failing || target.probes.was_last_probe_successful()) target.changed_ms = now_ms;
+  if (target.probes.was_last_probe_successful()) {
+    for (const auto& each : targets_) each->has_other_succeeded = each.get() != &target;
+    target.lone_failures = 0;
+  } else if (std::exchange(target.has_other_succeeded, false)) {
+    ++target.lone_failures;
+  }
   if (!response.condition.is_stranded) target.unstranded_at_ms = now_ms;
   target.stranded_ms = now_ms - std::max(target.unstranded_at_ms, target.added_ms);
   target.is_isolated = response.condition.is_isolated;
@@ -178,7 +186,8 @@ std::vector<health::AddressProbeResults> RegionProber::address_probe_results() c
     if (target->is_evidence)
       readings.push_back({target->host, &target->probes, target->is_draining, target->is_required,
                           target->is_isolated, target->stranded_ms >= kMinStrandedMs, target->port,
-                          target->changed_ms, target->is_stopping});
+                          target->changed_ms, target->is_stopping,
+                          target->lone_failures > context_.rules.fall});
   }
   return readings;
 }

@@ -184,6 +184,14 @@ void PerWorkerUpstreamState::probe_target(std::size_t target) {
   prober->start();
 }
 
+void PerWorkerUpstreamState::record_slow_attempt(std::size_t target) {
+  SharedTargetState& state = shared_->target(target);
+  if (closed_ || !state.url().socket_path.empty() || !state.packet_loss().record_slow_attempt(loop_.now_ms()))
+    return;
+  loss_probers_.resize(shared_->target_count());
+  loss_probers_[target] = std::make_unique<PacketLossProber>(loop_, resolver_, state, options());
+}
+
 // Closes the idle connections to unreachable targets, because they may not survive the outage. Also starts
 // probing each such target unless a worker already does. Probing stops when the probing worker closes its
 // group.
@@ -236,6 +244,7 @@ bool PerWorkerUpstreamState::may_pool_connection(Http1OriginConnection& connecti
 void PerWorkerUpstreamState::stop_pooling_and_probing() {
   if (!std::exchange(closed_, true)) shared_->remove_worker();
   probers_.clear();
+  loss_probers_.clear();
   keepers_.clear();
   for (auto& pool : pools_) pool->clear();
   for (auto& pool : h2_pools_) pool->close();

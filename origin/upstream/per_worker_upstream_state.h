@@ -13,6 +13,7 @@
 #include "origin/upstream/connections/idle_connection_pool.h"
 #include "origin/upstream/connections/read_buffer_pool.h"
 #include "origin/upstream/distance/spare_connection_keeper.h"
+#include "origin/upstream/health/packet_loss_prober.h"
 #include "origin/upstream/health/tcp_reachability_prober.h"
 #include "origin/upstream/limits/per_connection_fetch_quota.h"
 #include "origin/upstream/shared_upstream_group.h"
@@ -69,6 +70,8 @@ class PerWorkerUpstreamState {
   bool has_healthy_untried_target(const std::vector<std::size_t>& tried, std::size_t current) const;
   // Checks in the background whether packets reach the target; see TcpReachabilityProber.
   void probe_target(std::size_t target);
+  // Probes for packet loss if many attempts are slow; see PacketLossProber.
+  void record_slow_attempt(std::size_t target);
 
   std::unique_ptr<Http1OriginConnection> take_idle_connection(std::size_t target,
                                                               UpstreamRequest::Connection wanted) {
@@ -133,6 +136,7 @@ class PerWorkerUpstreamState {
   std::vector<std::unique_ptr<H2Pool>> h2_pools_;
   // Reachability probers, indexed by target; created on first use.
   std::vector<std::unique_ptr<TcpReachabilityProber>> probers_;
+  std::vector<std::unique_ptr<PacketLossProber>> loss_probers_;  // like `probers_`
   std::vector<std::unique_ptr<SpareConnectionKeeper>> keepers_;  // like `probers_`
   std::unique_ptr<BalancePolicy> balance_;
   SplitMix64Rng random_;

@@ -56,7 +56,7 @@ TargetStateSnapshot SharedTargetState::snapshot(std::int64_t now_ms) const {
   s.running = slots_->running_request_count();
   s.waiting = slots_->waiting_request_count();
   s.breaker = to_reported_state(breaker_.state(now_ms));
-  s.ejected = is_ejected(now_ms) || reachability_.is_unreachable();
+  s.ejected = is_ejected(now_ms) || has_broken_path();
   s.share = slow_start_traffic_share(now_ms);
   s.max_requests_per_s = request_pacer_.rate_per_s();
   s.counters = counters_;

@@ -17,6 +17,7 @@
 #include "origin/upstream/health/failing_url_path_tracker.h"
 #include "origin/upstream/health/server_health.h"
 #include "origin/upstream/health/target_evidence.h"
+#include "origin/upstream/health/target_packet_loss.h"
 #include "origin/upstream/health/target_reachability.h"
 #include "origin/upstream/health/upstream_group_reachability.h"
 #include "origin/upstream/limits/concurrency_limiter.h"
@@ -65,6 +66,8 @@ class SharedTargetState {
   void set_origin_budget_share(double share);
   UnresponsiveAddresses& unanswered_addresses() { return unanswered_addresses_; }
   TargetReachability& reachability() { return reachability_; }
+  TargetPacketLoss& packet_loss() { return packet_loss_; }
+  bool has_broken_path() const { return reachability_.is_unreachable() || packet_loss_.is_lossy(); }
   void record_reachable(std::int64_t now_ms) {
     if (reachability_.set_reachable(now_ms)) recovered_at_ms_.store(now_ms, std::memory_order_relaxed);
   }
@@ -94,9 +97,7 @@ class SharedTargetState {
            (1 - kFirstShare) * static_cast<double>(since_ms) / static_cast<double>(slow_start_ms_);
   }
   // Returns true if health checks or TCP probes find the server down or unreachable.
-  bool is_down() const {
-    return reachability_.is_unreachable() || (health_ != nullptr && health_->is_down());
-  }
+  bool is_down() const { return has_broken_path() || (health_ != nullptr && health_->is_down()); }
   // Attaches the health check state. Call before the target is shared with other threads.
   void set_server_health(std::shared_ptr<ServerHealth> health) { health_ = std::move(health); }
   // Makes the next health check run sooner, because a request to this target failed.
@@ -142,6 +143,7 @@ class SharedTargetState {
   RequestPacer request_pacer_;
   UnresponsiveAddresses unanswered_addresses_;
   TargetReachability reachability_;
+  TargetPacketLoss packet_loss_;
   static constexpr double kFirstShare = 0.1;
   static constexpr std::int64_t kNever = ServerHealth::kNever;
   const std::int64_t slow_start_ms_;

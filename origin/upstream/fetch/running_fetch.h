@@ -116,6 +116,7 @@ class RunningFetch final : public UpstreamFetch,
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
   void on_body(SharedBytes bytes) override {
     slow_client_.count_bytes(bytes.size);
+    stall_.count_body_bytes(bytes.size);
     download_ ? download_->on_body(std::move(bytes)) : handler_.on_body(std::move(bytes));
   }
   void on_complete(const http::FieldList& trailers, bool reusable) override;

@@ -20,13 +20,21 @@ StallDetector::StallDetector(PerWorkerUpstreamState& core, std::function<void()>
 
 void StallDetector::start(std::size_t target) {
   target_ = target;
-  has_connected_ = false;
+  body_bytes_ = 0;
+  has_connected_ = has_response_ = is_slow_ = false;
   if (core_.shared_group().target_count() > 1) timer_.arm(kTargetStallMs);
+}
+
+void StallDetector::stop() {
+  constexpr std::size_t kSeveralPacketsBytes = 6000;
+  if (timer_.is_armed() && !is_slow_ && body_bytes_ >= kSeveralPacketsBytes)
+    core_.shared_group().target(target_).packet_loss().record_quick_transfer();
+  timer_.cancel();
 }
 
 void StallDetector::record_response() {
   if (core_.shared_group().target_count() == 1) return;
-  timer_.cancel();
+  has_response_ = true;
   core_.shared_group().target(target_).record_reachable(core_.loop().now_ms());
 }
 
@@ -35,8 +43,10 @@ void StallDetector::probe_target_now() {
 }
 
 void StallDetector::on_stalled() {
+  if (!std::exchange(is_slow_, true)) core_.record_slow_attempt(target_);
+  if (has_response_) return;
   timer_.arm(kTargetPollMs);
-  if (core_.shared_group().target(target_).reachability().is_unreachable()) return on_unreachable_();
+  if (core_.shared_group().target(target_).has_broken_path()) return on_unreachable_();
   if (!has_connected_) probe_target_now();
 }
 

@@ -8,19 +8,20 @@
 
 namespace meridian::upstream {
 
-// Triggers a TCP probe of the target while an attempt gets no response, because packet loss looks like a slow
+// Triggers TCP probes of the target when an attempt is slow, because packet loss looks like a slow
 // target. Does nothing in a group with one target. Used on one event loop.
 class StallDetector {
  public:
-  // `on_unreachable` is called repeatedly while the target is unreachable, until stop(). `core` must outlive
-  // the detector.
+  // `on_unreachable` is called repeatedly while the path is broken, until a response or stop(). `core` must
+  // outlive the detector.
   StallDetector(PerWorkerUpstreamState& core, std::function<void()> on_unreachable);
 
   void start(std::size_t target);
-  void stop() { timer_.cancel(); }
+  void stop();
   // Records a new connection, which proves that the target is reachable and needs no probe.
   void record_connected() { has_connected_ = true; }
   void record_response();
+  void count_body_bytes(std::size_t bytes) { body_bytes_ += bytes; }
   // Probes the target now. Does nothing unless the group has another healthy target to which requests could
   // move.
   void probe_target_now();
@@ -31,7 +32,8 @@ class StallDetector {
   PerWorkerUpstreamState& core_;
   const std::function<void()> on_unreachable_;
   std::size_t target_ = 0;
-  bool has_connected_ = false;
+  std::size_t body_bytes_ = 0;
+  bool has_connected_ = false, has_response_ = false, is_slow_ = false;
   Timer timer_;
 };
 
