@@ -1,7 +1,6 @@
 #include "control-plane/health/fault_hysteresis.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace meridian::control {
 
@@ -21,8 +20,6 @@ void FaultHysteresis::update_histories(const std::vector<wire::AddressFault>& in
       history.voted_ms = now_ms;
       history.is_intermittent = false;
     }
-    // A fault that has become milder must again be absent for the whole hold time.
-    if (std::exchange(history.state, fault.state) != fault.state) history.voted_ms = now_ms;
     history.is_in_force = true;
     history.in_force_ms = now_ms;
     history.restarts.record_recovery(now_ms);  // the last of these calls is the one that counts

@@ -39,7 +39,6 @@ class FaultHysteresis {
  private:
   struct History {
     bool is_in_force = false;
-    wire::AddressFaultState state = {};
     std::int64_t in_force_ms = 0;  // the last time that the fault was active
     std::int64_t voted_ms = 0;     // last time that health probes confirmed the fault or were inconclusive
     Backoff holds{kFirstHoldMs, kMaxHoldMs};

@@ -1,6 +1,7 @@
 #include "control-plane/health/health_vote_counter.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -139,6 +140,12 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
     else
       outcome.votes.push_back(majority_ballot(std::move(cast)));
   }
+  // An observer that is steadily served still contradicts a single location.
+  if (outcome.votes.size() == 1) {
+    std::ranges::copy_if(divided, std::back_inserter(outcome.votes), [&](const Ballot& each) {
+      return path_state(*each.source.observation, scope) == wire::PathState::kSteady && scope.address.empty();
+    });
+  }
   const auto failures = static_cast<std::size_t>(std::ranges::count_if(outcome.votes, is_failure));
   const bool is_clear = 2 * failures < outcome.votes.size();
   // Packet loss does not show at all observers at once, so their disagreement ends no verdict.
@@ -161,7 +168,7 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
     const wire::PathState path = path_state(seen, scope);
     const bool is_partial = path > wire::PathState::kSteady && seen.paths &&
                             (path != wire::PathState::kFailing || seen.state == RegionHealthState::kIll ||
-                             !decision.why.starts_with("no answer"));
+                             !decision.why.starts_with(health::kNoAnswerReason));
     outcome.doubt.clear();
     outcome.clarity = VoteClarity::kFails;
     // A region has `is_conclusive` for the same purpose.
@@ -320,10 +327,11 @@ std::vector<HealthVoteCounter::Ballot> HealthVoteCounter::ballots_on_address(
   for (const ProbeResultWithObserver& each : voters) {
     const wire::HealthObservation& seen = *each.observation;
     if (!seen.faults) continue;
-    const auto is_of_site = [&](const wire::AddressFault& fault) {
-      return fault.address == target.address && fault.site == target.site;
+    const auto is_of_target = [&](const wire::AddressFault& fault) {
+      return fault.address == target.address && fault.site == target.site &&
+             (fault.port == 0 || fault.port == target.port);
     };
-    if (std::ranges::count(seen.abstains, address) > 0 && std::ranges::none_of(*seen.faults, is_of_site)) {
+    if (std::ranges::count(seen.abstains, address) > 0 && std::ranges::none_of(*seen.faults, is_of_target)) {
       // Slow probes may mean overload, for which clients leave gradually. Retransmissions show packet loss.
       if (site.empty() && seen.state == RegionHealthState::kIll &&
           (clients_.do_most_suffer(seen.region, target.scope()) ||
@@ -342,12 +350,13 @@ std::vector<HealthVoteCounter::Ballot> HealthVoteCounter::ballots_on_address(
       if (fault.address != address || !(fault.site == site || (is_wider && ballot.is_implied))) continue;
       ballot = {each, severity_of(fault.state), fault.why};
       ballot.is_implied = fault.site != site;
-      ballot.is_site_error = !fault.site.empty() && !fault.why.starts_with("no answer");
-      ballot.is_answer =
-          !fault.site.empty()
-              ? ballot.is_site_error || path_state(seen, target.scope()) == wire::PathState::kSteady
-              : !fault.why.starts_with("no answer") && !fault.why.starts_with("took") &&
-                    fault.why != health::kStrandedReason;
+      ballot.is_site_error = !fault.site.empty() && !fault.why.starts_with(health::kNoAnswerReason);
+      ballot.is_answer = !fault.site.empty() ? ballot.is_site_error || path_state(seen, target.scope()) ==
+                                                                           wire::PathState::kSteady
+                                             : !fault.why.starts_with(health::kNoAnswerReason) &&
+                                                   !fault.why.starts_with(health::kSlowReason) &&
+                                                   !(fault.why == health::kStrandedReason &&
+                                                     are_served(clients_.at(seen.region, target.scope())));
     }
     // An observer that cannot reach the address, or one of its ports, may miss the failure of a site.
     const bool misses_port = std::ranges::any_of(*seen.faults, [&](const wire::AddressFault& fault) {

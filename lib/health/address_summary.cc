@@ -162,14 +162,16 @@ void list_faults(const HostStates& hosts, wire::HealthObservation& to) {
     }
     PortGrade worst =
         host.is_known() && !is_worse && has_reference ? PortGrade::kServes : PortGrade::kUndecided;
+    bool has_undecided_port = false;
     for (const AddressProbeResults* const each : host.required_ports) {
       const PortGrade grade = grade_port(*each->probes, host, to.state, has_reference || each->fails_alone);
       if (grade == PortGrade::kFails)
         to.faults->push_back(
             {address, "", AddressFaultState::kFailing, each->probes->failure_reason(), each->port});
       worst = std::max(worst, grade);
+      has_undecided_port = has_undecided_port || grade == PortGrade::kUndecided;
     }
-    if (worst == PortGrade::kUndecided) to.abstains.push_back(address);
+    if (worst == PortGrade::kUndecided || has_undecided_port) to.abstains.push_back(address);
     if (worst == PortGrade::kServes && host.is_draining && has_serving)
       to.faults->push_back({address, "", AddressFaultState::kDraining, "the edge drains"});
     // The last address of a region would keep its clients if it were only draining.

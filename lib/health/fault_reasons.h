@@ -1,9 +1,16 @@
 #pragma once
 
+#include <string>
 #include <string_view>
 
-// The endings of wire::AddressFault::why that programs act on. They are a part of the wire format.
+// The parts of wire::AddressFault::why that programs act on. They are a part of the wire format.
 namespace meridian::health {
+
+// Every failure that the observer's own network could cause must start with one of these two.
+inline constexpr std::string_view kNoAnswerReason = "no answer", kSlowReason = "took";
+inline std::string no_answer_reason(const std::string& cause) {
+  return std::string(kNoAnswerReason) + ": " + cause;
+}
 
 inline constexpr std::string_view kStoppingReason = "the edge is stopping";
 // Only a name server that is cut off together with the edge gives this reason.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <bit>
 
+#include "lib/health/fault_reasons.h"
+
 namespace meridian::health {
 namespace {
 
@@ -16,11 +18,11 @@ unsigned count_recent_bits(std::uint64_t bits, unsigned count) {
 }  // namespace
 
 std::string ProbeState::describe_failure(const ProbeResult& probe) const {
-  if (probe.status == 0) return "no answer: " + probe.why;
+  if (probe.status == 0) return no_answer_reason(probe.why);
   if (probe.status >= 500) return "status " + std::to_string(probe.status);
   if (baseline_ms_ && probe.latency_ms > *baseline_ms_ + rules_.slow_ms)
-    return "took " + std::to_string(probe.latency_ms) + " ms, usually " + std::to_string(*baseline_ms_) +
-           " ms";
+    return std::string(kSlowReason) + " " + std::to_string(probe.latency_ms) + " ms, usually " +
+           std::to_string(*baseline_ms_) + " ms";
   return {};
 }
 

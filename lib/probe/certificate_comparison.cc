@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lib/health/fault_reasons.h"
 #include "lib/health/site_fault_detector.h"
 #include "lib/probe/observed_host.h"
 
@@ -76,7 +77,8 @@ std::optional<CertificateComparison::Finding> CertificateComparison::judge_hands
       (seen.has_certificate && !seen.has_server_name))
     return Finding{Defect::kUnusable, "there is no certificate for " + server_name_};
   if (!seen.has_certificate)
-    return Finding{Defect::kUnusable, "no handshake for " + server_name_ + ": " + probe.why};
+    return Finding{Defect::kUnusable,
+                   health::no_answer_reason("the handshake for " + server_name_ + " failed: " + probe.why)};
   const std::string subject = "the certificate of " + server_name_;
   const std::int64_t now_ms = context_.loop.clock().wall_ms();
   if (seen.validity.not_after_ms <= now_ms) return Finding{Defect::kUnusable, subject + " has expired"};

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "lib/base/hash.h"
+#include "lib/health/fault_reasons.h"
 #include "lib/wire/names.h"
 
 namespace meridian::probe {
@@ -13,9 +14,9 @@ namespace {
 // The vote counter distinguishes only these reasons.
 void generalize_reason(std::string& why) {
   if (!why.empty())
-    why = why.starts_with("no answer") ? "no answer"
-          : why.starts_with("took")    ? "took too long"
-                                       : "wrong answers";
+    why = why.starts_with(health::kNoAnswerReason) ? health::kNoAnswerReason
+          : why.starts_with(health::kSlowReason)   ? "took too long"
+                                                   : "wrong answers";
 }
 
 std::string site_name_hash(std::string_view name) { return std::to_string(hash_bytes(name)); }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "lib/health/fault_reasons.h"
+
 namespace meridian::probe {
 namespace {
 
@@ -85,7 +87,7 @@ PeriodicProber::Request SiteFaultCheck::build_probe_request(const std::string& u
 // origin.
 std::optional<std::string> SiteFaultCheck::failure_reason(const PeriodicProber::Response& response) {
   const health::ProbeResult& probe = response.probe;
-  if (probe.status == 0) return "no answer: " + probe.why;
+  if (probe.status == 0) return health::no_answer_reason(probe.why);
   const bool must_succeed = site_.must_path_succeed && !should_use_random_path() && !response.is_local;
   if (probe.status >= (must_succeed ? 400 : 500) || probe.status == 421)
     return "status " + std::to_string(probe.status);

@@ -5,6 +5,8 @@
 #include <span>
 #include <utility>
 
+#include "lib/health/fault_reasons.h"
+
 namespace meridian::probe {
 namespace {
 
@@ -98,8 +100,12 @@ std::vector<wire::AddressFault> SiteFaultMonitor::faults() const {
   for (const wire::AddressFault& fault : faults) ++sites_by_address[fault.address];
   for (const auto& [address, sites] : sites_by_address) {
     if (sites < kMaxChecked) continue;
-    faults.push_back({address, "", wire::AddressFaultState::kFailing,
-                      "all " + std::to_string(sites) + " checked sites fail here, and work elsewhere"});
+    const bool has_answer = std::ranges::any_of(faults, [&failing = address](const wire::AddressFault& each) {
+      return each.address == failing && !each.why.starts_with(health::kNoAnswerReason);
+    });
+    const std::string why = "all " + std::to_string(sites) + " checked sites fail here, and work elsewhere";
+    faults.push_back(
+        {address, "", wire::AddressFaultState::kFailing, has_answer ? why : health::no_answer_reason(why)});
   }
   for (const auto& [url, endpoint] : endpoints_) {
     if (endpoint.missing.lacks_any_site()) endpoint.missing.append_faults(url_host(url), faults);

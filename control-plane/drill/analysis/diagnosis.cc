@@ -253,8 +253,8 @@ class CauseFinder {
     const std::string failures = " kept failing (" + std::string(name_of(evidence_.last_outcome)) + ")";
     if (is_partial_network_fault(evidence_.fault) && has_primary_origin()) {
       return {"origin stays in use",
-              "Requests in other regions" + failures + ". Edges keep using the origin in " + name_ +
-                  " while it accepts connections.",
+              "Requests in other regions" + failures + ". Edges kept using the origin in " + name_ +
+                  ", because enough of their probes reached it.",
               "origins", "Be ready to give that origin `backup: true` during such a fault."};
     }
     if (setup_.shield == name_ && evidence_.fault != Fault::kOrigin503) {
