@@ -248,7 +248,7 @@ std::optional<bool> FaultAttribution::is_reached_by_others(std::string_view regi
 
 bool FaultAttribution::may_be_cut_off(const ProbeResultWithObserver& failure, ProbeScope scope) const {
   const ObserverReport& observer = *failure.report;
-  if (!observer.connectivity || path_state(*failure.observation, scope) == PathState::kSteady ||
+  if (!observer.connectivity ||
       std::ranges::any_of(reports_.observers_in(failure.observation->region), &ObserverReport::is_edge))
     return false;
   bool misses_others = is_isolated(observer);

@@ -32,6 +32,7 @@ struct HealthVoteCounter::Ballot {
   bool is_answer = false;      // any failure that is the content of a response
   bool is_implied = false;     // the failure of a whole region or address, counted for a part of it
 
+  bool is_failure() const { return severity > 0; }
   std::string evidence() const { return source.report->observer + ": " + std::string(why); }
 };
 
@@ -43,8 +44,8 @@ struct HealthVoteCounter::Outcome {
   bool is_from_inside = false;
   bool is_refuted = false;
   bool is_implied = false;  // the failure is that of a whole region or address
-  bool is_partition =
-      false;  // the only vote is a failure of the path, which neither starts nor ends a verdict
+  // The failure neither starts nor ends a verdict: it is that of one path, or few clients refute it.
+  bool keeps_verdict = false;
   VoteClarity clarity = VoteClarity::kInDoubt;
 };
 
@@ -107,10 +108,8 @@ void HealthVoteCounter::attribute_failures(std::vector<Ballot>& ballots, ProbeSc
   });
 }
 
-HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots, ProbeScope scope) const {
-  Outcome outcome;
-  attribute_failures(ballots, scope, outcome);
-  const auto is_failure = [](const Ballot& each) { return each.severity > 0; };
+// Returns false if no ballot is known to come from outside the target's region.
+bool HealthVoteCounter::prefer_outside_ballots(std::vector<Ballot>& ballots) {
   // A probe from inside a region does not cross its uplink, and an observer of unknown location may be
   // inside.
   const auto is_outside = [](const Ballot& each) {
@@ -118,35 +117,59 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
   };
   // A failure that shows even from inside is evidence against any observer that is served.
   const bool is_disputed = std::ranges::any_of(
-      ballots, [&](const Ballot& each) { return is_outside(each) && !is_failure(each) && !each.is_weak; });
+      ballots, [&](const Ballot& each) { return is_outside(each) && !each.is_failure() && !each.is_weak; });
   const auto confirms = [&](const Ballot& each) {
-    return is_disputed && each.source.is_inside() && is_failure(each);
+    return is_disputed && each.source.is_inside() && each.is_failure();
   };
   prefer_ballots(ballots, [&](const Ballot& each) { return !each.source.is_inside() || confirms(each); });
   if (std::ranges::any_of(ballots, [](const Ballot& each) { return each.source.report->is_edge; }))
     prefer_ballots(ballots, [&](const Ballot& each) { return is_outside(each) || confirms(each); });
-  outcome.is_from_inside = std::ranges::none_of(ballots, is_outside);
+  return std::ranges::any_of(ballots, is_outside);
+}
+
+VoteClarity HealthVoteCounter::clarity_of_failure(const Ballot& decision, bool is_only_vote,
+                                                  ProbeScope scope) const {
+  const wire::HealthObservation& seen = *decision.source.observation;
+  const wire::PathState path = path_state(seen, scope);
+  if (decision.is_site_error || path == wire::PathState::kSteady) return VoteClarity::kFails;
+  if (is_only_vote && !decision.is_answer && attribution_.may_be_cut_off(decision.source, scope))
+    return VoteClarity::kFailsUnheard;
+  // Packet loss and delay take longer to show at the other end and at the origins than in probes.
+  if (path != wire::PathState::kUnknown && seen.paths &&
+      (path != wire::PathState::kFailing || seen.state == RegionHealthState::kIll ||
+       !decision.why.starts_with(health::kNoAnswerReason)))
+    return VoteClarity::kFailsPartly;
+  // A region has `is_conclusive` for the same purpose.
+  return is_only_vote && scope.family && attribution_.may_object(seen.region, scope)
+             ? VoteClarity::kFailsAlone
+             : VoteClarity::kFails;
+}
+
+HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots, ProbeScope scope) const {
+  Outcome outcome;
+  attribute_failures(ballots, scope, outcome);
+  outcome.is_from_inside = !prefer_outside_ballots(ballots);
   bool is_decidable = prefer_ballots(ballots, [](const Ballot& each) { return !each.is_weak; });
 
   std::map<std::string_view, std::vector<Ballot>> by_location;
   for (const Ballot& each : ballots) by_location[each.source.report->region].push_back(each);
   std::vector<Ballot> divided;
   for (auto& [location, cast] : by_location) {
-    // The observers of a location share the path, so if one is served, the others have faults of their own.
     prefer_ballots(cast, [](const Ballot& each) { return each.is_site_error; });
-    const auto served = std::ranges::find_if_not(cast, is_failure);
-    if (served != cast.end() && std::ranges::any_of(cast, is_failure))
+    // The observers of a location share the path, so if one is served, the others have faults of their own.
+    const auto served = std::ranges::find_if_not(cast, &Ballot::is_failure);
+    if (served != cast.end() && std::ranges::any_of(cast, &Ballot::is_failure))
       divided.push_back(*served);
     else
       outcome.votes.push_back(majority_ballot(std::move(cast)));
   }
   // An observer that is steadily served still contradicts a single location.
-  if (outcome.votes.size() == 1) {
+  if (outcome.votes.size() == 1 && scope.address.empty()) {
     std::ranges::copy_if(divided, std::back_inserter(outcome.votes), [&](const Ballot& each) {
-      return path_state(*each.source.observation, scope) == wire::PathState::kSteady && scope.address.empty();
+      return path_state(*each.source.observation, scope) == wire::PathState::kSteady;
     });
   }
-  const auto failures = static_cast<std::size_t>(std::ranges::count_if(outcome.votes, is_failure));
+  const auto failures = static_cast<std::size_t>(std::ranges::count_if(outcome.votes, &Ballot::is_failure));
   const bool is_clear = 2 * failures < outcome.votes.size();
   // Packet loss does not show at all observers at once, so their disagreement ends no verdict.
   if (outcome.votes.empty() && std::ranges::any_of(ballots, [&](const Ballot& each) {
@@ -158,30 +181,19 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
   if (!is_decidable) return outcome;
   Ballot& decision = outcome.decision.emplace(majority_ballot(outcome.votes));
   // A target that has lost its paths to most locations is at fault, but one path has two ends.
-  outcome.is_partition = decision.severity > 0 && decision.blame == Blame::kPath && outcome.votes.size() == 1;
+  outcome.keeps_verdict =
+      decision.severity > 0 && decision.blame == Blame::kPath && outcome.votes.size() == 1;
   if (decision.severity > 0 && decision.blame == Blame::kRefuted)
-    outcome.is_partition = clients_.at(decision.source.observation->region, scope) == health::kRecentlyServed;
-  if (outcome.is_partition || decision.blame == Blame::kRefuted) decision.severity = 0;
+    outcome.keeps_verdict =
+        clients_.at(decision.source.observation->region, scope) == health::kRecentlyServed;
+  if (outcome.keeps_verdict || decision.blame == Blame::kRefuted) decision.severity = 0;
   if (decision.severity > 0) {
-    // Packet loss and delay take longer to show at the other end and at the origins than in probes.
-    const wire::HealthObservation& seen = *decision.source.observation;
-    const wire::PathState path = path_state(seen, scope);
-    const bool is_partial = path > wire::PathState::kSteady && seen.paths &&
-                            (path != wire::PathState::kFailing || seen.state == RegionHealthState::kIll ||
-                             !decision.why.starts_with(health::kNoAnswerReason));
     outcome.doubt.clear();
-    outcome.clarity = VoteClarity::kFails;
-    // A region has `is_conclusive` for the same purpose.
-    if (failures == 1 && !decision.is_site_error && scope.family && path != wire::PathState::kSteady &&
-        attribution_.may_object(seen.region, scope))
-      outcome.clarity = VoteClarity::kFailsAlone;
-    if (is_partial && !decision.is_site_error) outcome.clarity = VoteClarity::kFailsPartly;
-    if (failures == 1 && !decision.is_answer && attribution_.may_be_cut_off(decision.source, scope))
-      outcome.clarity = VoteClarity::kFailsUnheard;
+    outcome.clarity = clarity_of_failure(decision, failures == 1, scope);
     outcome.is_implied = std::ranges::all_of(ballots, &Ballot::is_implied);
     return outcome;
   }
-  if (const auto outvoted = std::ranges::find_if(ballots, is_failure); outvoted != ballots.end())
+  if (const auto outvoted = std::ranges::find_if(ballots, &Ballot::is_failure); outvoted != ballots.end())
     outcome.doubt = outvoted->evidence();
   if (is_clear && (!outcome.is_from_inside || outcome.abstain.empty())) outcome.clarity = VoteClarity::kWorks;
   return outcome;
@@ -223,7 +235,7 @@ VoteTally HealthVoteCounter::count_ballots(std::string_view region) const {
     ballots.push_back({each, static_cast<int>(each.observation->state), each.observation->why});
   Outcome outcome = decide(std::move(ballots), {});
   VoteTally count;
-  count.is_inconclusive = !outcome.decision || (outcome.is_partition && dead_.contains(region));
+  count.is_inconclusive = !outcome.decision || (outcome.keeps_verdict && dead_.contains(region));
   count.is_conclusive = outcome.votes.size() > 1 || !attribution_.may_object(region, {});
   count.is_from_inside = outcome.is_from_inside;
   count.is_refuted = outcome.is_refuted;
@@ -298,7 +310,7 @@ void HealthVoteCounter::tally_votes_on_addresses(std::string_view region, VoteTa
     if (count.doubt.empty() && count.state == RegionHealthState::kUp) count.doubt = outcome.doubt;
     count.is_refuted = count.is_refuted || outcome.is_refuted;
     const int severity = outcome.decision ? outcome.decision->severity : 0;
-    if (!outcome.decision || outcome.is_partition ||
+    if (!outcome.decision || outcome.keeps_verdict ||
         (severity == 0 && outcome.is_from_inside && !count.is_from_inside))
       undecided.insert(address);
     VoteClarity& clarity = count.addresses->clarity[{site, address}];

@@ -79,6 +79,8 @@ class HealthVoteCounter {
   VoteTally count_ballots(std::string_view region) const;
   bool is_last_resort(std::string_view region) const;
   Outcome decide(std::vector<Ballot> ballots, ProbeScope scope) const;
+  static bool prefer_outside_ballots(std::vector<Ballot>& ballots);
+  VoteClarity clarity_of_failure(const Ballot& decision, bool is_only_vote, ProbeScope scope) const;
   void attribute_failures(std::vector<Ballot>& ballots, ProbeScope scope, Outcome& to) const;
   std::string find_doubt_in_clients(std::string_view region) const;
   void tally_votes_on_addresses(std::string_view region, VoteTally& count) const;
