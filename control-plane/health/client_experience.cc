@@ -89,14 +89,6 @@ bool ClientExperience::is_edge_silent(std::string_view region, ProbeScope scope)
          });
 }
 
-bool ClientExperience::has_failing_port(std::string_view region) const {
-  return std::ranges::any_of(reports_.observers_in(region), [](const ObserverReport* edge) {
-    return std::ranges::any_of(edge->client_ports, [](const wire::PortPaths& each) {
-      return std::ranges::max(each.paths) >= PathState::kLossy;
-    });
-  });
-}
-
 std::vector<std::pair<std::string, std::uint16_t>> ClientExperience::failing_ports(
     std::string_view region) const {
   std::vector<std::pair<std::string, std::uint16_t>> failing;
@@ -137,7 +129,9 @@ bool ClientExperience::has_lost_origins(std::string_view region) const {
 std::vector<wire::AddressFault> ClientExperience::faults_without_origin(std::string_view region) const {
   std::vector<wire::AddressFault> faults;
   for (const ObserverReport* const edge : reports_.observers_in(region)) {
-    if (!edge->has_lost_fetches) continue;
+    // An edge without clients has no fetches that could fail.
+    if (!edge->has_lost_fetches && !(is_isolated(*edge) && clients_of(*edge, {}) == PathState::kFailing))
+      continue;
     int relays = 0, lost_relays = 0;
     for (const wire::HealthObservation& seen : edge->observations) {
       if (!can_fetch(seen.region)) continue;

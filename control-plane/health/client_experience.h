@@ -32,8 +32,6 @@ class ClientExperience {
   bool are_requests_delayed(std::string_view region) const;
   // Returns true if edges report from the region, and all of them from other addresses than the scope's.
   bool is_edge_silent(std::string_view region, ProbeScope scope) const;
-  // Returns true if the clients of any port suffer, or have stopped arriving.
-  bool has_failing_port(std::string_view region) const;
   // Returns the addresses and ports whose clients suffer, or have stopped arriving.
   std::vector<std::pair<std::string, std::uint16_t>> failing_ports(std::string_view region) const;
   // Returns the addresses whose edges know that they do not serve well.

@@ -54,7 +54,13 @@ std::vector<wire::AddressFault> FaultHysteresis::update_faults(
     });
     const bool is_undecided =
         !count || std::binary_search(count->undecided.begin(), count->undecided.end(), fault.address);
-    if (is_voted || is_undecided) history.voted_ms = now_ms;
+    // A wider fault hides that of a site, and may still have to wait.
+    const bool is_superseded =
+        count && std::ranges::any_of(count->faults, [&](const wire::AddressFault& each) {
+          return each.address == fault.address && each.site.empty() && !fault.site.empty() &&
+                 !is_beyond_doubt(each);
+        });
+    if (is_voted || is_undecided || is_superseded) history.voted_ms = now_ms;
     if (count && count->is_intermittent) history.is_intermittent = true;
     const std::int64_t proof_ms = settle_ms * (history.is_intermittent ? kIntermittentHoldFactor : 1);
     if (!is_voted && now_ms - history.voted_ms < std::max(proof_ms, history.hold_ms)) faults.push_back(fault);

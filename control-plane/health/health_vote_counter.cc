@@ -263,9 +263,11 @@ VoteTally HealthVoteCounter::count_ballots(std::string_view region) const {
 std::string HealthVoteCounter::find_doubt_in_clients(std::string_view region) const {
   if (clients_.do_most_suffer(region, {}))
     return std::string(region) + ": its own clients lose many more packets than usual";
-  if (!clients_.has_failing_port(region)) return {};
+  const bool has_failing_family =
+      std::max(clients_.at(region, {0}), clients_.at(region, {1})) >= wire::PathState::kLossy;
+  if (!has_failing_family && clients_.failing_ports(region).empty()) return {};
   for (const auto& [report, seen] : reports_.observations_of(region)) {
-    if (seen->shows_failure())
+    if (seen->shows_failure() && (has_failing_family || !dead_.contains(report->region)))
       return report->observer + ": its probes fail, and clients have stopped arriving";
   }
   return {};

@@ -130,6 +130,10 @@ std::optional<DetectedProblem> OriginProblemDetector::find_problem(upstream::Sha
     return problem;
   }
   outage_ms.reset();
+  if (group.target(index).packet_loss().is_lossy()) {
+    problem.cause = "the path to the origin loses packets or drops large ones";
+    return problem;
+  }
   // The delay lets a test connection find a more precise cause first.
   problem.confirm_ms = 2 * kProbeMs;
   if (const auto* const name = find_failing_name(names, target); name != nullptr && name->out_of_date_ms) {

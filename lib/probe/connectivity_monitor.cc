@@ -182,7 +182,8 @@ void ConnectivityMonitor::update() {
   if (std::ranges::max(network.connectivity) == Connectivity::kIsolated) {
     if (!is_one_location_lost(origins_, regions)) isolation = health::Isolation::kIsolated;
     if (clients_.do_clients_suffer() || has_lost_several_regions(regions) ||
-        (was_always_cut_off && parts_.client_traffic && traffic.requests == 0) ||
+        (has_never_reached_others(regions, network.location) && parts_.client_traffic &&
+         traffic.requests == 0) ||
         (isolation == health::Isolation::kIsolated && traffic.is_probed_by_edges))
       isolation = health::Isolation::kOwnFault;
   }

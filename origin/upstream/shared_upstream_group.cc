@@ -118,6 +118,10 @@ bool SharedUpstreamGroup::are_all_targets_down() const {
   return std::all_of(targets_.begin(), targets_.end(), [](const auto& target) { return target->is_down(); });
 }
 
+bool SharedUpstreamGroup::are_all_paths_lossy() const {
+  return std::ranges::all_of(targets_, [](const auto& target) { return target->packet_loss().is_lossy(); });
+}
+
 bool SharedUpstreamGroup::has_usable_backup(const std::vector<std::size_t>& tried,
                                             std::int64_t now_ms) const {
   for (const std::size_t index : tried) {

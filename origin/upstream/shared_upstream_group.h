@@ -220,6 +220,7 @@ class SharedUpstreamGroup {
   }
   // Returns true if probes find every server down. Target selection then ignores the probe results.
   bool are_all_targets_down() const;
+  bool are_all_paths_lossy() const;
 
   // Returns true if the caller must compute the hash of the URL path (OutgoingRequest::path_hash()) for
   // target selection or record_outcome(). A group with several targets uses it to distinguish one failing URL

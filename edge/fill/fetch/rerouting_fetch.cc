@@ -47,6 +47,8 @@ ReroutingFetch::ReroutingFetch(const FetchContext& scope, OriginRequest& request
     if (request_.has_body()) stall_timer_.arm(scope.site().origin_options.between_bytes_timeout_ms);
     return;
   }
+  // A lossy path still delivers, which is safer for a request that cannot be repeated.
+  if (is_repeatable_ && scope.site().origins->are_all_paths_lossy() && try_start_relay_fetch()) return;
   // Connect to the origin directly if it is considered reachable. Also do so if this edge is relaying for
   // another edge: PeerRequestService has then already checked that the origin is reachable.
   if (request_.is_relayed() || reachability_.should_bypass_relays(is_repeatable_, now_ms())) {
@@ -108,6 +110,7 @@ void ReroutingFetch::on_origin_response_overdue() {
     return on_relay_error(
         {ErrorCode::kTimeout, ErrorSource::kOrigin, false, "the relay did not respond in time"});
   if (!direct_) return;
+  reachability_.record_relay_user();
   const bool is_broken = reachability_.current_path_fault() == NetworkPathFault::kNoConnection;
   if (is_broken && is_repeatable_ && try_start_relay_fetch()) return;
   if (reachability_.loses_packets() && is_repeatable_ && request_.is_relayed()) {
@@ -162,7 +165,7 @@ void ReroutingFetch::accept_direct_response() {
   stall_timer_.cancel();
   relay_.reset();
   reachability_.record_response();
-  if (reachability_.should_log_relay_end())
+  if (!scope_.site().origins->are_all_paths_lossy() && reachability_.should_log_relay_end())
     scope_.context.logger().info("site " + scope_.site().config.name +
                                  ": this edge reaches the origin again");
 }

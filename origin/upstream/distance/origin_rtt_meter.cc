@@ -8,7 +8,7 @@ std::optional<std::int64_t> OriginRttMeter::poll_rtt_us(const std::shared_ptr<Sh
   bool is_pending = false;
   for (std::size_t i = 0; i < group->target_count(); ++i) {
     SharedTargetState& target = group->target(i);
-    if (target.options().backup) continue;
+    if (target.options().backup || target.packet_loss().is_lossy()) continue;
     TargetDistance& distance = target.distance();
     if (distance.is_current(loop_.now_ms())) {
       const std::int64_t rtt_us = distance.rtt_us();

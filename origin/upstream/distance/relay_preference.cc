@@ -9,8 +9,6 @@ namespace meridian::upstream {
 namespace {
 
 constexpr std::int64_t kRelaySearchRetryMs = 15'000;
-// A region that returns must find its relay before its clients come back, or the origin fills its cache.
-constexpr std::int64_t kIncompleteSearchRetryMs = 1000;
 constexpr std::int64_t kFailedRelayPauseMs = 5000;
 constexpr std::int64_t kRejectedRelayPauseMs = 3'600'000;
 constexpr std::int64_t kStatusEvidenceMs = 60'000;
@@ -37,7 +35,7 @@ void RelayPreference::end_search(std::optional<Choice> choice, bool is_complete,
       now_ms + (choice ? kRelaySearchRetryMs
                 : is_complete && incomplete_searches_ == 0
                     ? kSearchIntervalMs
-                    : Backoff(kIncompleteSearchRetryMs, kSearchIntervalMs).delay_ms(incomplete_searches_++));
+                    : Backoff(kRelaySearchRetryMs, kSearchIntervalMs).delay_ms(incomplete_searches_++));
   has_choice_ = choice.has_value();
   choice_ = std::move(choice);
   if (relays_.size() > kMaxKnownRelays) relays_.clear();

@@ -54,7 +54,7 @@ void PacketLossProber::record_result(bool is_lost) {
   if (is_lost) state.record_lost_probe();
   if (excess_losses_ >= kLossyExcess && state.set_lossy(true))
     process_logger().warning("the path to " + target_.options().url +
-                             " loses packets or drops large ones, so requests prefer other servers");
+                             " loses packets or drops large ones, so requests prefer other paths");
   next_connect_.arm(state.is_lossy() ? kLossProbeIntervalMs : 1);
 }
 

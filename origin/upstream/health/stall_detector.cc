@@ -22,7 +22,8 @@ void StallDetector::start(std::size_t target) {
   target_ = target;
   body_bytes_ = 0;
   has_connected_ = has_response_ = is_slow_ = false;
-  if (core_.shared_group().target_count() > 1) timer_.arm(kTargetStallMs);
+  if (core_.shared_group().target_count() > 1 || core_.shared_group().reachability().has_relay_user())
+    timer_.arm(kTargetStallMs);
 }
 
 void StallDetector::stop() {
@@ -33,8 +34,8 @@ void StallDetector::stop() {
 }
 
 void StallDetector::record_response() {
-  if (core_.shared_group().target_count() == 1) return;
   has_response_ = true;
+  if (core_.shared_group().target_count() == 1) return;
   core_.shared_group().target(target_).record_reachable(core_.loop().now_ms());
 }
 
@@ -44,7 +45,7 @@ void StallDetector::probe_target_now() {
 
 void StallDetector::on_stalled() {
   if (!std::exchange(is_slow_, true)) core_.record_slow_attempt(target_);
-  if (has_response_) return;
+  if (has_response_ || core_.shared_group().target_count() == 1) return;
   timer_.arm(kTargetPollMs);
   if (core_.shared_group().target(target_).has_broken_path()) return on_unreachable_();
   if (!has_connected_) probe_target_now();

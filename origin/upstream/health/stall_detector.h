@@ -9,7 +9,7 @@
 namespace meridian::upstream {
 
 // Triggers TCP probes of the target when an attempt is slow, because packet loss looks like a slow
-// target. Does nothing in a group with one target. Used on one event loop.
+// target. Does nothing in a group with one target and no relays. Used on one event loop.
 class StallDetector {
  public:
   // `on_unreachable` is called repeatedly while the path is broken, until a response or stop(). `core` must

@@ -14,6 +14,10 @@ class UpstreamGroupReachability {
   // Interval between attempts to reach the origin directly while it is considered unreachable.
   static constexpr std::int64_t kRetryMs = 1000;
 
+  // With relays, the path to a group's only target is worth testing for packet loss too.
+  void record_relay_user() { has_relay_user_ = true; }
+  bool has_relay_user() const { return has_relay_user_.load(std::memory_order_relaxed); }
+
   NetworkPathFault current_path_fault() const { return fault_.load(std::memory_order_relaxed); }
   void record_fault(NetworkPathFault fault, std::int64_t now_ms) {
     tried_ms_.store(now_ms, std::memory_order_relaxed);
@@ -104,6 +108,7 @@ class UpstreamGroupReachability {
   }
 
   std::atomic<NetworkPathFault> fault_{NetworkPathFault::kNone};
+  std::atomic<bool> has_relay_user_{false};
   std::atomic<bool> has_probe_timed_out_{false};
   std::atomic<bool> is_probed_{false};
   std::atomic<bool> is_reported_{false};

@@ -89,6 +89,18 @@ TEST(Fleet, OneObserverThatIsCutOffChangesNothing) {
   }
 }
 
+TEST(Fleet, ARegionWithManyEdgesOutvotesNobody) {
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    World world(seed, {1, 4, 1});
+    world.pass(5000);
+    world.way = [](const std::string& edge, const std::string& to) {
+      return region_of(edge) == "r2" && to == "r1" ? Way::kErrors : Way::kGood;
+    };
+    world.pass(20'000);
+    EXPECT_EQ(world.verdict("r1").state, RegionHealthState::kUp) << REPLAY;
+  }
+}
+
 TEST(Fleet, ComingAndGoingCausesFewChanges) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     sim::Dice dice(seed, "test");

@@ -49,9 +49,9 @@ TEST_F(ClientArrivalsTest, APortWhoseClientsStopFailsUntilTheyReturn) {
   EXPECT_EQ(run(3, {}), wire::PathState::kSteady);
 }
 
-TEST_F(ClientArrivalsTest, FewClientsProveNothing) {
-  EXPECT_EQ(run(60, {.connections = 1}), wire::PathState::kUnknown);
-  EXPECT_EQ(run(10, {.connections = 0}), wire::PathState::kUnknown);
+TEST_F(ClientArrivalsTest, FewClientsProveOnlyRecentService) {
+  EXPECT_EQ(run(60, {.connections = 1}), kRecentlyServed);
+  EXPECT_EQ(run(10, {.connections = 0}), wire::PathState::kFailing);
 }
 
 TEST_F(ClientArrivalsTest, ALongDelayFromTheStartDoesNotBecomeUsual) {

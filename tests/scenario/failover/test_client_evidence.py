@@ -62,7 +62,8 @@ def status(lab):
 
 
 @pytest.mark.long
-def test_clients_stay_where_they_are_served_and_leave_where_they_are_not(world, tmp_path, monkeypatch):  # noqa: F811
+@pytest.mark.parametrize("pause_s", [0.1, 2])
+def test_clients_stay_where_they_are_served_and_leave_where_they_are_not(world, tmp_path, monkeypatch, pause_s):  # noqa: F811
     monkeypatch.setenv("MERIDIAN_GEO_DIR", str(tmp_path))
     (tmp_path / "fleet.yaml").write_text(FLEET)
     lab = world(AROUND, "--fleet", tmp_path / "fleet.yaml", "--https")
@@ -71,8 +72,8 @@ def test_clients_stay_where_they_are_served_and_leave_where_they_are_not(world, 
         return [lab.ask(place, "plain", "www.example.test") for place in ("berlin", "boston")]
 
     until(lambda: answers() == [{EU}, {US}])
-    with clients(lab, "berlin", EU) as in_eu, clients(lab, "boston", US) as in_us:
-        until(lambda: min(len(in_eu), len(in_us)) > 80)
+    with clients(lab, "berlin", EU, pause_s) as in_eu, clients(lab, "boston", US, pause_s) as in_us:
+        until(lambda: min(len(in_eu), len(in_us)) > max(20, 8 / pause_s))
         # To the observers in us, this fault of their own looks like a closed port of eu.
         assert lab.say("fault direction=out,towards=regions,port=443 us") == ["ok"]
         until(lambda: answers() != [{EU}, {US}] or "region-in-doubt" in status(lab))

@@ -1,0 +1,44 @@
+#include "lib/health/sparse_arrivals.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <random>
+
+namespace meridian::health {
+namespace {
+
+// Returns the number of seconds in each state, with a client in one of `period` seconds on average.
+std::map<wire::PathState, int> draw_arrivals(SparseArrivals& port, unsigned period, int seconds) {
+  using enum SparseArrivals::Second;
+  std::mt19937 random(period);
+  std::map<wire::PathState, int> states;
+  for (int i = 0; i < seconds; ++i) {
+    port.record(random() % period == 0 ? kServed : kIdle);
+    ++states[port.state()];
+  }
+  return states;
+}
+
+TEST(SparseArrivals, ChanceRarelyLooksLikeAFailureAndARealOneEndsTheProofInTime) {
+  for (unsigned period = 1; period <= 60; ++period) {
+    SparseArrivals port;
+    auto states = draw_arrivals(port, period, 10'000);
+    EXPECT_LT(states[wire::PathState::kFailing], 100) << period;
+    EXPECT_GT(states[kRecentlyServed], period <= 5 ? 9500 : 2000) << period;
+    SparseArrivals lossy = port;
+    lossy.record(SparseArrivals::Second::kImpaired);
+    EXPECT_NE(lossy.state(), kRecentlyServed) << period;
+    for (int i = 0; i < 18; ++i) port.record(SparseArrivals::Second::kIdle);
+    EXPECT_NE(port.state(), kRecentlyServed) << period;
+  }
+}
+
+TEST(SparseArrivals, ATenthOfTheUsualClientsProvesNothing) {
+  SparseArrivals port;
+  draw_arrivals(port, 1, 600);
+  EXPECT_LE(draw_arrivals(port, 10, 120)[kRecentlyServed], 18);
+}
+
+}  // namespace
+}  // namespace meridian::health
