@@ -52,10 +52,16 @@ Blame FaultAttribution::attribute(const ProbeResultWithObserver& failure, ProbeS
       return Blame::kUnknown;
   }
   const Blame blame = compare_networks(failure, scope);
-  if (clients == PathState::kUnknown || blame == Blame::kTarget) return blame;
+  if (clients == PathState::kUnknown || blame == Blame::kTarget || failure.is_inside()) return blame;
   // The clients of the target suffer, and those of the observer do not.
-  if (!failure.is_inside() && serves_clients(*failure.report, scope)) return Blame::kTarget;
-  return blame;
+  if (serves_clients(*failure.report, scope)) return Blame::kTarget;
+  // A name server that hears only its neighbour takes that one's word for the edges next to it.
+  const ObserverReport& observer = *failure.report;
+  const wire::HealthObservation* const nearby = find_observation(observer, observer.region);
+  const bool has_working_edges =
+      nearby != nullptr && !nearby->shows_failure() && !is_isolated(observer) &&
+      std::ranges::none_of(reports_.observers_in(observer.region), &ObserverReport::is_edge);
+  return has_working_edges ? Blame::kTarget : blame;
 }
 
 // Returns true if the observer's region serves its own clients on the scope's port and family.

@@ -25,7 +25,9 @@ NewConnections arrivals_since(const NewConnections& before, const NewConnections
 
 }  // namespace
 
-bool ClientArrivals::Path::is_quiet() const { return connections.value < 1.25 * kMinArrivals; }
+bool ClientArrivals::Path::is_quiet() const {
+  return connections.value < 1.25 * kMinArrivals || sparse.pauses_often();
+}
 
 SparseArrivals::Second ClientArrivals::classify(const NewConnections& second, const Path& path) {
   using enum SparseArrivals::Second;
@@ -62,7 +64,8 @@ void ClientArrivals::judge(const NewConnections& recent, bool has_usual_requests
   const auto count = static_cast<double>(recent.sampled);
   path.state = wire::PathState::kUnknown;
   if (recent.sampled == 0) {
-    if (path.connections.value >= kMinArrivals) path.state = wire::PathState::kFailing;
+    if (path.connections.value >= kMinArrivals && !path.sparse.pauses_often())
+      path.state = wire::PathState::kFailing;
     // The fault must not soon become usual, although a failover keeps the clients away.
     path.connections.value -= path.connections.value / kUsualSeconds;
     return;

@@ -24,6 +24,7 @@ class SparseArrivals {
   wire::PathState state() const;
   // Returns true if the port usually has several clients in kMaxPauseSeconds.
   bool is_in_regular_use() const { return usual_rate_ * kMaxPauseSeconds >= 2; }
+  bool pauses_often() const { return usual_rate_ < 0.6; }
 
  private:
   std::uint32_t arrivals_ = 0;  // one bit for each second, with the newest in the lowest bit

@@ -122,7 +122,7 @@ inline const std::vector<Room> kRooms = {
     {"control-plane/log", {"lib/base", "lib/wire"}},
     {"control-plane/store", {"lib/base", "lib/wire", "lib/net", "lib/http", "control-plane/log"}},
     {"control-plane/rollout", {"lib/base", "lib/wire"}},
-    {"control-plane/health", {"lib/base", "lib/wire"}},
+    {"control-plane/health", {"lib/base", "lib/wire", "lib/health"}},
     {"control-plane/observer",
      {"lib/base", "lib/net", "lib/health", "lib/probe", "config", "control-plane/health"}},
     {"control-plane/dns",

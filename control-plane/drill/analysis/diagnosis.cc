@@ -176,7 +176,8 @@ class CauseFinder {
     std::string why;
     if (evidence_.verdict_us) why = "Detection took " + format_duration_us(*evidence_.verdict_us) + ". ";
     why += "Resolvers keep an answer for up to " + format_duration_us(setup_.ttl_ms * 1000) + ". " + end;
-    if (is_ill()) {
+    // Clients leave failing addresses at once.
+    if (evidence_.verdict && is_ill() && evidence_.verdict->faults.empty()) {
       return {"gradual move", name_ + " was ill, and lost a quarter of its clients in each TTL. " + why,
               "steering.ttl", "A lower `steering.ttl` moves clients sooner."};
     }

@@ -54,6 +54,13 @@ TEST_F(ClientArrivalsTest, FewClientsProveOnlyRecentService) {
   EXPECT_EQ(run(10, {.connections = 0}), wire::PathState::kFailing);
 }
 
+TEST_F(ClientArrivalsTest, ThePauseAfterEachBrowserIsNoFailure) {
+  for (int browser = 0; browser < 20; ++browser) {
+    run(1, {.connections = 6});
+    EXPECT_EQ(run(7, {.connections = 0}), kRecentlyServed);
+  }
+}
+
 TEST_F(ClientArrivalsTest, ALongDelayFromTheStartDoesNotBecomeUsual) {
   EXPECT_EQ(run(3600, {.delay_ms = 800}), wire::PathState::kUnknown);
 }
