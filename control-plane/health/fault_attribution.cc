@@ -31,14 +31,25 @@ bool has_probably_exited(const ProbeResultWithObserver& failure, const ReportInd
          });
 }
 
+// Returns true if a name server is the only observer that is heard from its region, and finds the region
+// working.
+bool vouches_for_unheard_edges(const ObserverReport& observer, const ReportIndex& reports) {
+  const wire::HealthObservation* const nearby = find_observation(observer, observer.region);
+  return nearby != nullptr && !nearby->shows_failure() && !is_isolated(observer) &&
+         std::ranges::none_of(reports.observers_in(observer.region), &ObserverReport::is_edge);
+}
+
 }  // namespace
 
 Blame FaultAttribution::attribute(const ProbeResultWithObserver& failure, ProbeScope scope,
                                   bool is_answer) const {
   if (is_answer) return Blame::kTarget;
   const bool is_path_steady = path_state(*failure.observation, scope) == PathState::kSteady;
+  // An edge without a configuration gives even a dead region a steady path.
+  const bool is_dead_region =
+      scope.address.empty() && failure.observation->state == wire::RegionHealthState::kDead;
   // Probes stand in for clients, so the target's real clients have the last word.
-  PathState clients = clients_.at(failure.observation->region, scope, is_path_steady);
+  PathState clients = clients_.at(failure.observation->region, scope, is_path_steady && !is_dead_region);
   if (are_served(clients)) return Blame::kRefuted;
   // When a link loses packets, the defence may be overdue for the same reason.
   if (failure.report->is_late) return Blame::kUnknown;
@@ -54,19 +65,16 @@ Blame FaultAttribution::attribute(const ProbeResultWithObserver& failure, ProbeS
   const Blame blame = compare_networks(failure, scope);
   if (clients == PathState::kUnknown || blame == Blame::kTarget || failure.is_inside()) return blame;
   // The clients of the target suffer, and those of the observer do not.
-  if (serves_clients(*failure.report, scope)) return Blame::kTarget;
-  // A name server that hears only its neighbour takes that one's word for the edges next to it.
-  const ObserverReport& observer = *failure.report;
-  const wire::HealthObservation* const nearby = find_observation(observer, observer.region);
-  const bool has_working_edges =
-      nearby != nullptr && !nearby->shows_failure() && !is_isolated(observer) &&
-      std::ranges::none_of(reports_.observers_in(observer.region), &ObserverReport::is_edge);
-  return has_working_edges ? Blame::kTarget : blame;
+  return serves_clients(*failure.report, scope) || vouches_for_unheard_edges(*failure.report, reports_)
+             ? Blame::kTarget
+             : blame;
 }
 
 // Returns true if the observer's region serves its own clients on the scope's port and family.
 bool FaultAttribution::serves_clients(const ObserverReport& observer, ProbeScope scope) const {
-  return are_served(clients_.at(observer.region, {scope.family, scope.port}));
+  const PathState clients = clients_.at(observer.region, {scope.family, scope.port});
+  // The last of a few clients may have come before the observer's isolation.
+  return is_isolated(observer) ? clients == PathState::kSteady : are_served(clients);
 }
 
 // Returns true if the observer reaches no region, although others reach one, or it is inside one and no other

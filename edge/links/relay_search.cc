@@ -42,7 +42,9 @@ void RelaySearch::add_candidate(const RegionRing& region) {
     const std::uint16_t number = region.edges[(first + i) % region.edges.size()];
     const PeerEdge& edge = table.edges()[number];
     if (config::is_loopback(edge.address)) return;
-    if (peers_->edge_status(number).usable && group_->relay_preference().allows(edge.name, true, now_ms()))
+    // A relay that pauses after failures can still say that it has lost the origin.
+    if (peers_->edge_status(number).usable &&
+        (is_recheck_ || group_->relay_preference().allows(edge.name, true, now_ms())))
       return candidates_.push_back({number});
   }
   has_unusable_region_ = true;

@@ -28,6 +28,7 @@ void PacketLossProber::connect() {
   if (++connects_without_result_ > kMaxFailedConnects) return stop();
   const bool is_urgent = rtt_ms_ && !target_.packet_loss().is_lossy();
   next_connect_.arm(is_urgent ? 2 * *rtt_ms_ + 100 : kLossProbeIntervalMs);
+  began_ms_ = loop_.now_ms();
   target_.counters().connects.fetch_add(1, std::memory_order_relaxed);
   connector_ = std::make_unique<Connector>(
       loop_, resolver_, target_, nullptr, options_,
@@ -38,7 +39,8 @@ void PacketLossProber::on_connected(Result<std::unique_ptr<Stream>> stream) {
   if (!stream) return;
   next_connect_.cancel();
   connects_without_result_ = 0;
-  rtt_ms_ = (*stream)->min_rtt_us() / 1000;
+  // Some kernels do not report the RTT, and too short a wait would look like a loss.
+  rtt_ms_ = loop_.now_ms() - began_ms_;
   probe_ = std::make_unique<FullPacketProbe>(loop_, *std::move(stream), target_.url().tls, *rtt_ms_,
                                              [this](FullPacketProbe::Delivery delivery, const Stream&) {
                                                record_result(delivery != FullPacketProbe::Delivery::kAll);

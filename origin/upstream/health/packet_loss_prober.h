@@ -36,6 +36,7 @@ class PacketLossProber {
   std::unique_ptr<FullPacketProbe> probe_;
   int excess_losses_ = 1;  // the slow attempts count as one
   std::optional<std::int64_t> rtt_ms_;
+  std::int64_t began_ms_ = 0;  // of the current connect
   int connects_without_result_ = 0;
   bool is_running_ = true;
 };
