@@ -177,9 +177,7 @@ FaultAttribution::Defence FaultAttribution::hear_target(const ProbeResultWithObs
     const wire::HealthObservation* const back = find_observation(*observer, accuser);
     if (back == nullptr) continue;
     const PathState path = path_state(*back, scope);
-    // A port that has never answered has no path state.
-    const bool is_closed = path == PathState::kUnknown && scope.port != 0 && back->shows_failure();
-    if (path >= PathState::kLossy || (is_closed && !serves_clients(*failure.report, scope))) ++failing_lead;
+    if (path >= PathState::kLossy) ++failing_lead;
     if (path == PathState::kSteady) --failing_lead;
   }
   defence.fails_too = failing_lead > 0;
