@@ -38,7 +38,9 @@ void PerWorkerUpstreamState::collect_eligible_targets(Rank rank, Health health,
                                                       std::uint64_t path) {
   const std::int64_t now_ms = loop_.now_ms();
   const auto is_eligible = [&](SharedTargetState& target) {
-    if (skips_down_targets_ && target.is_down()) return false;
+    // A lossy path still delivers some responses, so it ranks with the ejected targets.
+    const bool is_fallback = health == Health::kBreakerOnly && target.packet_loss().is_lossy();
+    if (skips_down_targets_ && target.is_down() && !is_fallback) return false;
     if (skips_buckets_ && target.options().bucket) return false;
     if (client_ != nullptr && client_->has_session_at(target.consistent_hash_seed()) &&
         target.keeps_sessions(now_ms))

@@ -119,7 +119,8 @@ bool SharedUpstreamGroup::are_all_targets_down() const {
 }
 
 bool SharedUpstreamGroup::are_all_paths_lossy() const {
-  return std::ranges::all_of(targets_, [](const auto& target) { return target->packet_loss().is_lossy(); });
+  return !targets_.empty() &&
+         std::ranges::all_of(targets_, [](const auto& target) { return target->packet_loss().is_lossy(); });
 }
 
 bool SharedUpstreamGroup::has_usable_backup(const std::vector<std::size_t>& tried,

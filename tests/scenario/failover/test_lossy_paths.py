@@ -61,7 +61,7 @@ def test_misses_take_another_path_to_an_origin(start_lab, has_backup, fault):
 
 
 @pytest.mark.long
-def test_failed_handshakes_of_a_lossy_observer_move_nobody(start_lab):
+def test_a_lossy_region_moves_no_https_clients_of_another(start_lab):
     lab = start_lab(True, "--https")
     done = subprocess.run([binary("meridian"), "--output", "json", "drill", "region", "us", "--kind", "packet-loss", "--lab", lab.state,
                            "--before", "6s", "--for", "45s", "--after", "1s"], capture_output=True, text=True, timeout=3 * PATIENCE_S, check=True)
