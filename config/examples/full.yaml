@@ -534,10 +534,10 @@ sites:
           # Requests that run at the origin at the same time at most, from all edges together. An
           # edge may always run one. 0: only `upstream.connections` counts.
           connections: 0
-        # Whether this origin is a backup. The edge uses a backup only while no other origin of the
-        # site is available, or has all of its requests back (`upstream.slow_start`). A GET or HEAD
-        # that the other origins answer with 502, 503 or 504 is repeated at a backup, and requests
-        # that keep failing there move to it.
+        # Whether this origin is a backup. The edge uses a backup while no other origin of the site
+        # is available, or has all of its requests back (`upstream.slow_start`). A GET or HEAD that
+        # the other origins answer with 502, 503 or 504 is repeated at a backup, and requests that
+        # keep failing there move to it.
         backup: false
         # The origin is a private S3-compatible bucket, and the edge signs its requests (SigV4).
         # `s3: FILE` is short for `s3: { credentials: FILE }`. See serve/buckets.md.
@@ -675,7 +675,8 @@ sites:
       # or it was closed before the first byte of the response. `any`: also after a timeout or a
       # broken response. An origin may then run a slow request several times. `early`: like
       # `connection`, but not if the connection closes over two seconds after the request, as when
-      # an app server kills its worker.
+      # an app server kills its worker. With all values, a read is repeated if it tests a failing
+      # route or meets a dead kept connection.
       retry_on: connection
       # Retries as a share of all requests, measured over ten seconds (at least three retries). This
       # keeps retries from overloading a weak origin. When an origin cannot be reached, the edge
@@ -720,7 +721,7 @@ sites:
       idle_timeout: 1m
       # Whether an edge that is far from the origin fetches through a region that is near it, if
       # measurements show that this is faster. false: an edge uses a relay only while its direct
-      # requests fail.
+      # requests fail or hang.
       relay_for_speed: true
       # Failures in a row after which an origin is not used for `breaker_open`, as long as another
       # origin is available. A missing or broken response counts as a failure. A complete response
@@ -1117,8 +1118,8 @@ sites:
     #     #   #       # Requests that run at the origin at the same time at most, from all edges
     #     #   #       # together. An edge may always run one. 0: only `upstream.connections` counts.
     #     #   #       connections: 0
-    #     #   #     # Whether this origin is a backup. The edge uses a backup only while no other
-    #     #   #     # origin of the site is available, or has all of its requests back
+    #     #   #     # Whether this origin is a backup. The edge uses a backup while no other origin
+    #     #   #     # of the site is available, or has all of its requests back
     #     #   #     # (`upstream.slow_start`). A GET or HEAD that the other origins answer with 502,
     #     #   #     # 503 or 504 is repeated at a backup, and requests that keep failing there move
     #     #   #     # to it.

@@ -125,13 +125,14 @@ std::size_t PerWorkerUpstreamState::pick_candidate_for_class(const SelectionInpu
   // one form cannot split the data between two databases.
   const std::size_t primaries = candidates_.size(), first = candidates_.front().index;
   if (shared_->target(first).options().backup ||
-      !(input.request_class->is_read() || breakers.diverts_reads(first)) ||
       shared_->has_unaffected_primary(*input.request_class, loop_.now_ms()))
     return 0;
   collect_eligible_targets(Rank::kBackup, Health::kHealthy, tried, input.path);
   for (at = primaries; at < candidates_.size(); ++at) {
+    if (!input.request_class->is_read() && !breakers.diverts_reads(first, candidates_[at].index)) continue;
     if (breakers.try_admit(*input.request_class, candidates_[at].index, loop_.now_ms())) return at;
   }
+  candidates_.resize(primaries);
   return 0;
 }
 

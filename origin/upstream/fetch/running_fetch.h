@@ -148,9 +148,11 @@ class RunningFetch final : public UpstreamFetch,
            outgoing_.is_finished() && waited_ms() >= TargetEvidence::kLongWaitMs;
   }
   // Returns true if TCP has not acknowledged the request. A NAT that has forgotten one idle connection has
-  // probably forgotten the others too. Links between edges have their pings for this.
-  bool is_reused_connection_dead() const {
-    return info_.reused && client_ != nullptr && connection_->stream().unacked_bytes() > 0;
+  // probably forgotten the others too. Links between edges have their pings for this. On a Unix socket,
+  // the count means only that the app has not read the bytes yet.
+  bool is_reused_connection_dead() {
+    return info_.reused && client_ != nullptr && chosen_target().url().socket_path.empty() &&
+           connection_->stream().unacked_bytes() > 0;
   }
   bool is_rpc() const { return call_ || web_rpc_ != WebRpc::kNone; }
   // Returns true once the request has left the edge's own queue.

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "lib/base/backoff.h"
-#include "lib/base/hash.h"
 
 namespace meridian::upstream {
 namespace {
@@ -76,11 +75,11 @@ bool RequestClassBreakers::is_served_elsewhere(const RequestClass& request, Dest
   });
 }
 
-bool RequestClassBreakers::diverts_reads(Destination destination) {
+bool RequestClassBreakers::diverts_reads(Destination from, Destination to) {
   const MutexLock lock(mutex_);
-  return std::ranges::any_of(breakers_, [destination](const Breaker& each) {
-    return each.destination == destination && each.successes_elsewhere > 0 && each.urls.back() != 0 &&
-           each.name.starts_with("GET");
+  return std::ranges::any_of(breakers_, [from, to](const Breaker& each) {
+    return each.destination == from && each.successes_elsewhere > 0 && each.served_by == to &&
+           each.urls.back() != 0 && each.name.starts_with("GET");
   });
 }
 
@@ -95,12 +94,13 @@ RequestClassBreakers::Breaker* RequestClassBreakers::find(const RequestClass& re
 void RequestClassBreakers::record(const RequestClass& request, Destination destination, Attempt attempt,
                                   std::int64_t now_ms) {
   if (attempt.waited_ms >= kLongWaitMs) {
-    const std::uint64_t hash = hash_bytes(request.name(0));
-    SlowClass& slow = slow_classes_[hash % slow_classes_.size()];
+    // Every overdue write counts as a failure at first, so its success must excuse the sibling paths too.
+    const bool is_write = !request.is_read();
     if (attempt.outcome == Outcome::kServed) {
-      slow.hash = hash;
-      slow.until_ms = now_ms + kClassMemoryMs;
-    } else if (slow.hash != hash || now_ms >= slow.until_ms) {
+      slow_classes_.add(request.name(is_write && attempt.waited_ms >= kOverdueWriteMs ? 1 : 0),
+                        now_ms + kClassMemoryMs);
+    } else if (!slow_classes_.contains(request.name(0), now_ms) &&
+               !(is_write && slow_classes_.contains(request.name(1), now_ms))) {
       attempt.outcome = Outcome::kFailed;
     }
   }
@@ -125,6 +125,7 @@ void RequestClassBreakers::record_success(const RequestClass& request, Destinati
       each.next_trial_ms = now_ms;
     } else if (each.refused_ms >= each.last_failure_ms) {
       each.served_elsewhere_ms = now_ms;
+      each.served_by = destination;
       ++each.successes_elsewhere;
     }
   }

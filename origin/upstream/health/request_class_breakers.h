@@ -9,6 +9,7 @@
 
 #include "lib/base/mutex.h"
 #include "origin/upstream/health/request_class.h"
+#include "origin/upstream/health/slow_request_classes.h"
 
 namespace meridian::upstream {
 
@@ -44,8 +45,8 @@ class RequestClassBreakers {
   // Returns true if the request's class avoids the destination and is served elsewhere. A trial that has
   // failed there is then worth repeating.
   bool is_served_elsewhere(const RequestClass& request, Destination destination) EXCLUDES(mutex_);
-  // Returns true if a whole class of GETs avoids the destination and is served elsewhere.
-  bool diverts_reads(Destination destination) EXCLUDES(mutex_);
+  // Returns true if a whole class of GETs avoids one destination, and the other one has served it last.
+  bool diverts_reads(Destination from, Destination to) EXCLUDES(mutex_);
   // Returns the name of the widest class that avoids the destination and is served elsewhere, or "".
   std::string find_diverted_class(Destination destination, std::int64_t now_ms) EXCLUDES(mutex_);
 
@@ -62,6 +63,7 @@ class RequestClassBreakers {
     std::int64_t refused_ms = kNever, served_elsewhere_ms = kNever;
     bool is_in_trial = false;
     std::uint64_t successes = 0, successes_elsewhere = 0;  // in a row
+    Destination served_by = 0;                             // valid while `successes_elsewhere` is positive
     // The first URLs that failed. One or two broken pages must not divert the others of their class.
     std::array<std::uint64_t, 3> urls = {};
 
@@ -80,12 +82,7 @@ class RequestClassBreakers {
 
   const std::int64_t min_span_ms_;
   std::atomic<bool> has_failures_{false};
-  // A class whose long waits are normal, as those of long polls are.
-  struct SlowClass {
-    std::atomic<std::uint64_t> hash{0};
-    std::atomic<std::int64_t> until_ms{0};
-  };
-  std::array<SlowClass, 8> slow_classes_;
+  SlowRequestClasses slow_classes_;
   // Guards the breakers, of which there are a few dozen at most. Held to scan them.
   Mutex mutex_;
   std::vector<Breaker> breakers_ GUARDED_BY(mutex_);

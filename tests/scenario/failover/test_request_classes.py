@@ -77,6 +77,21 @@ def test_writes_move_to_a_backup_only_with_reads(mirrored, app):
     until(lambda: served.get("/cart", **REQUESTS["POST"]).body == b"mirror")
 
 
+def test_backup_gets_no_write_while_another_primary_serves_the_reads(edge, app, scripted):
+    broken, backup, pages = scripted(), scripted(), itertools.count()
+    for origin in app, backup:
+        origin.say("*", PAGE)
+    broken.say("*", Say(500, PRIVATE, "error"))
+    app.say("/cart", Say(500, PRIVATE, "error"))
+    served = edge(app, f'rules: [{{ path: "/*", origins: [{{ url: "{app.url}" }}, {{ url: "{broken.url}" }}, {{ url: "{backup.url}", backup: true }}] }}]')
+
+    def write_and_read():
+        return {served.get("/cart", method="POST", body=b"x").status for _ in range(2)} == {500} and served.get(f"/item/{next(pages)}").status == 200
+
+    until(lambda: all(write_and_read() for _ in range(50)) or backup.asked)
+    assert not backup.asked
+
+
 def test_backup_that_lacks_a_page_does_not_hide_it(edge, app, scripted):
     mirror, pages = scripted(), itertools.count(1)
     mirror.say("*", Say(404))

@@ -4,6 +4,7 @@ import concurrent.futures
 import json
 import os
 import pathlib
+import select
 import socket
 import tempfile
 import types
@@ -58,6 +59,23 @@ def test_missing_socket_is_reported_until_the_server_starts(edge, place):  # noq
     served.process.wait_for_error("is up again")
     assert served.get("/").body == b"page"
     server.close()
+
+
+def test_request_that_a_busy_server_has_not_read_is_sent_once(edge, place):  # noqa: F811
+    with socket.socket(socket.AF_UNIX) as listener, concurrent.futures.ThreadPoolExecutor() as pool:
+        listener.bind(place.path)
+        listener.listen()
+        listener.settimeout(PATIENCE_S)
+        served = edge(place, "upstream: { first_byte_timeout: 3s }")
+        first = pool.submit(served.get, "/first")
+        with listener.accept()[0] as kept:
+            kept.recv(65536)
+            # After an error, the edge checks the connections of waiting requests.
+            kept.sendall(b"HTTP/1.1 500 Error\r\nContent-Length: 0\r\n\r\n")
+            assert (first.result().status, served.get("/unread").status) == (500, 504)
+        while select.select([listener], [], [], 0)[0]:
+            with listener.accept()[0] as other:
+                assert b"/unread" not in other.recv(65536)
 
 
 def test_full_backlog_is_retried_until_the_connect_timeout(edge, place):  # noqa: F811
