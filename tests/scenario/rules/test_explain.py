@@ -2,15 +2,17 @@
 
 import json
 import os
+import posixpath
 import random
 import re
 import shlex
 import signal
 import subprocess
+import urllib.parse
 
 import pytest
 
-from conftest import PATIENCE_S, ROOT, binary
+from conftest import PATIENCE_S, ROOT, binary, until
 from control import control  # noqa: F401  (fixture)
 from edge_fixtures import Edge, app, scripted  # noqa: F401  (fixtures)
 from scripted_origin import Say
@@ -99,7 +101,7 @@ def test_prediction_equals_what_a_real_edge_does_for_random_requests(start, scri
     (tmp_path / "redirects.csv").write_text("/moved,/docs/\n/old/moved?w=1,https://other.test/,302\n")
     (tmp_path / "edge.yaml").write_text(LISTEN + EVERY_FEATURE.replace("FIRST", origins[0].url).replace("SECOND", origins[1].url))
     edge = Edge(start("meridian-edge", "--config", tmp_path / "edge.yaml"))
-    outcomes = set()
+    outcomes, written = set(), set()
 
     for _ in range(1000 if os.environ.get("MERIDIAN_SOAK") == "1" else 120):
         target = choose.choice(FOLDERS) + choose.choice(FILES) + choose.choice(QUERIES)
@@ -133,10 +135,16 @@ def test_prediction_equals_what_a_real_edge_does_for_random_requests(start, scri
         assert (real.method, real.target, real["Host"]) == (said["request"]["method"], server["target"], server["host"]), case
         sent = [(name, "REQUEST-ID" if name in ("X-Request-ID", "X-Trace") and value != "mine" else value) for name, value in real.fields]
         assert by_name(sent, ("host", "content-length")) == by_name(said["request"]["headers"]), case
+        path = posixpath.normpath(urllib.parse.unquote(target.partition("?")[0]))
+        if method in ("POST", "DELETE"):
+            written.add(path)
         if said["outcome"] == "pass":
             assert f"detail={said['reason']}" in got["Cache-Status"] or f"fwd={said['reason']}" in got["Cache-Status"], case
             continue
         assert f'key="{said["key"]}"' in got["Cache-Status"], case
+        # An invalidation covers the other spellings of its URL until the end of its second (docs/concepts/tiers.md).
+        if method == "GET" and path in written and not said["key"].endswith(".test" + target):
+            until(lambda: send().hit)
         assert method == "HEAD" or send().hit, case
         purged = (said["also_purged_by"] or [said["key"]])[0]
         assert edge.get(purged.removeprefix("http://www.example.test"), method="PURGE").status == 200, case
