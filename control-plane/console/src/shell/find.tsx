@@ -1,5 +1,5 @@
 // The field that finds an edge, a site, a URL or a purge, and the key that leads there.
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { readEdges, readSites } from '../node/fleet';
 import type { Site } from '../node/types';
@@ -39,7 +39,7 @@ const keysOff = 'meridian-keys-off';
 // Whether the key "/" leads to the field, as this browser remembers it.
 function useKey(press: () => void): [boolean, () => void] {
   const [isOn, setOn] = useState(localStorage.getItem(keysOff) === null);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!isOn) return undefined;
     const look = (event: KeyboardEvent) => {
       const isTyping = event.target instanceof HTMLElement && event.target.matches('input, textarea, select');
