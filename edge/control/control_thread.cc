@@ -160,9 +160,14 @@ void ControlThread::start() {
     // otherwise.
     link_->start(!identity_ || identity_->has_joined() || !deps_.config.token_file.empty());
   });
+  // The new log of a standalone edge invalidates all cached responses, so the edge is ready only after it.
+  const auto started = std::make_shared<std::promise<void>>();
+  const std::future<void> has_log = started->get_future();
+  loop_->post([started] { started->set_value(); });
   std::future<void> returned;
   if (state_->is_listed_as_stopped()) returned = return_attempt_.emplace().get_future();
   thread_.start("control-link", *loop_);
+  if (deps_.config.servers.empty()) has_log.wait_for(std::chrono::seconds(1));
   if (returned.valid()) returned.wait_for(std::chrono::seconds(1));
 }
 
