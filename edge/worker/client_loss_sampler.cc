@@ -139,7 +139,9 @@ void ClientLossSampler::sample(Slot& slot) {
   if (slot.arrival && !now.has_received)
     slot.arrival->delay_ms =
         std::max(slot.arrival->delay_ms, static_cast<std::uint64_t>(loop_.now_ms() - slot.accepted_ms));
-  if (now.sent <= slot.counted.sent) return;
+  // A post-quantum ClientHello needs two packets. If the first one is lost, the edge has nothing to send.
+  const bool has_lost_request = slot.arrival && now.lacks_first_segment;
+  if (now.sent <= slot.counted.sent && !has_lost_request) return;
   const std::uint64_t retransmitted = now.retransmitted - slot.counted.retransmitted;
   // The handshake has only small packets, which some paths treat better.
   if (slot.arrival)
@@ -147,7 +149,8 @@ void ClientLossSampler::sample(Slot& slot) {
         std::max(slot.arrival->delay_ms, (has_ended ? slot.rtt_at_close_us : tcp_rtt_us(slot.fd)) / 1000);
   // An observer's first connection is recognized only by its request.
   if (totals_.should_sample(slot.peer))
-    totals_.add_sample(slot.peer, 20 * retransmitted >= now.sent - slot.counted.sent, slot.arrival);
+    totals_.add_sample(slot.peer, has_lost_request || 20 * retransmitted >= now.sent - slot.counted.sent,
+                       slot.arrival);
   slot.arrival.reset();
   slot.counted = now;
 }

@@ -50,7 +50,8 @@ std::uint32_t tcp_accept_delay_ms(int socket) {
 
 TcpSegmentCounts tcp_segment_counts(int socket) {
   const ExtendedTcpInfo info = extended_tcp_info(socket);
-  return {info.data_segs_out, info.total_retrans, info.bytes_received != 0};
+  return {info.data_segs_out, info.total_retrans, info.bytes_received != 0,
+          info.bytes_received == 0 && info.data_segs_in != 0};
 }
 
 std::uint64_t tcp_bytes_acked(int socket) { return extended_tcp_info(socket).bytes_acked; }

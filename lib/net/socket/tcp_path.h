@@ -17,7 +17,8 @@ std::uint32_t tcp_accept_delay_ms(int socket);
 struct TcpSegmentCounts {
   std::uint32_t sent = 0;  // segments with data, including retransmissions
   std::uint32_t retransmitted = 0;
-  bool has_received = false;  // true once bytes have arrived in order
+  bool has_received = false;         // true once bytes have arrived in order
+  bool lacks_first_segment = false;  // true if only later bytes have arrived
 };
 // Returns zeros if `socket` is not a TCP socket.
 TcpSegmentCounts tcp_segment_counts(int socket);

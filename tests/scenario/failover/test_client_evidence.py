@@ -28,9 +28,11 @@ EU, US = "198.18.1.100", "198.18.2.100"
 
 
 @contextlib.contextmanager
-def clients(lab, place, address, pause_s=0.1, is_cached=True):
+def clients(lab, place, address, pause_s=0.1, is_cached=True, has_large_hello=False):
     """Opens a TLS connection for each request, a few times a second. Yields the list of the responses' status lines."""
     context = ssl.create_default_context(cafile=lab.map["ca"])
+    if has_large_hello:
+        context.set_alpn_protocols(["http/1.1", *(letter * 250 for letter in "abcdef")])
     served, stop = [], threading.Event()
 
     def request():
@@ -119,12 +121,13 @@ def test_a_family_whose_clients_stop_arriving_is_reported(world, tmp_path, monke
 
 
 @pytest.mark.long
-def test_a_response_that_is_lost_after_the_close_is_reported(world, tmp_path, monkeypatch):  # noqa: F811
+@pytest.mark.parametrize("has_large_hello", [False, True])
+def test_a_lost_client_hello_or_last_response_is_reported(world, tmp_path, monkeypatch, has_large_hello):  # noqa: F811
     monkeypatch.setenv("MERIDIAN_GEO_DIR", str(tmp_path))
     (tmp_path / "fleet.yaml").write_text(FLEET)
     lab = world(AROUND, "--fleet", tmp_path / "fleet.yaml", "--https")
     (lab.state / "site" / "index.html").write_text("x" * 4000)
-    with clients(lab, "berlin", EU) as in_eu:
+    with clients(lab, "berlin", EU, has_large_hello=has_large_hello) as in_eu:
         until(lambda: len(in_eu) > 60)
         assert lab.say("fault towards=clients,larger-than=1280 eu") == ["ok"]
         until(lambda: "eu-1: its own clients lose many more packets" in status(lab))
