@@ -169,7 +169,7 @@ void CertificateRoutes::start_certificate_stream(const ApiRequest& request) {
     return request.respond(
         problem_response(400, "query", "The query may have era=N and after=N, each at most once."));
   if (!log_.is_up_to_date())
-    return request.respond(problem_response(503, "unavailable", "This node's log is not current."));
+    return request.respond(not_ready_response("unavailable", "This node's log is not current."));
   ApiCall* const call = request.call.get();
   subscribers_[call] = {request.call, *request.edge, era.value.value_or(0), after.value.value_or(0),
                         parse_numeric_query_param(request.query, "private_names").value.has_value()};

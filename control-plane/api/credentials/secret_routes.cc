@@ -63,7 +63,7 @@ void SecretRoutes::handle(RouteId route, const ApiRequest& request) {
   // Another node may have just changed the secret or the configuration.
   parts_.log.poll_for_new_entries([this, route, request] {
     if (!parts_.log.is_up_to_date())
-      return request.respond(problem_response(503, "unavailable", "This node's log is not current."));
+      return request.respond(not_ready_response("unavailable", "This node's log is not current."));
     if (route == RouteId::kRollBackSecret && parts_.log.state()->secrets().find(request.id) == nullptr)
       return request.respond(no_such_secret_response());
     if (route != RouteId::kRemoveSecret) return set_secret(request, route == RouteId::kRollBackSecret);

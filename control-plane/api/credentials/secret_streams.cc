@@ -44,7 +44,7 @@ SecretStreams::~SecretStreams() {
 void SecretStreams::open_stream(const ApiRequest& request, const SecretCipher& cipher) {
   if (!request.edge) return request.respond(problem_response(403, "forbidden", "Only edges get secrets."));
   if (!log_.is_up_to_date())
-    return request.respond(problem_response(503, "unavailable", "This node's log is not current."));
+    return request.respond(not_ready_response("unavailable", "This node's log is not current."));
   std::string scratch;
   const auto mark = recovery::parse_history_mark(
       request.call->request().fields.combined_value(recovery::kMarkField, scratch));

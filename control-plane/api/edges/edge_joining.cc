@@ -138,7 +138,7 @@ void EdgeRoutes::record_status_report(const ApiRequest& request, wire::EdgeStatu
     if (!refreshed) return log_.poll_for_new_entries(again);
     if (!log_.is_up_to_date())
       return request.respond(
-          problem_response(503, "behind", "This node has not read the log that far yet. Try again soon."));
+          not_ready_response("behind", "This node has not read the log that far yet. Try again soon."));
     return begin_new_log_generation(log_, make_log_command_for_caller(request, "", ""), at, limits_.logger,
                                     [request, again](const Result<void>& begun) {
                                       if (!begun) return request.respond(response_for_error(begun.error()));

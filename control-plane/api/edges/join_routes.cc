@@ -126,7 +126,7 @@ std::optional<ApiResponse> JoinRoutes::check_ca() const {
                             "(docs/operate/control-plane.md).");
   if (deps_.log.has_loaded_state() && deps_.log.state()->membership().signing_ca() != nullptr)
     return std::nullopt;
-  return problem_response(503, "no-authority", "This node does not know the cluster CA yet. Try again soon.");
+  return not_ready_response("no-authority", "This node does not know the cluster CA yet. Try again soon.");
 }
 
 std::optional<ApiResponse> JoinRoutes::check_log_format() const {
@@ -138,7 +138,7 @@ std::optional<ApiResponse> JoinRoutes::check_settings_are_current() const {
   if (settings_.version != 0 ||
       deps_.log.state()->config_history().current_fleet_config().stable_version() == nullptr)
     return std::nullopt;
-  return problem_response(503, "behind", "This node is still reading the configuration. Try again soon.");
+  return not_ready_response("behind", "This node is still reading the configuration. Try again soon.");
 }
 
 std::optional<JoinTokenRecord> JoinRoutes::find_token(const std::string& secret, wire::JoinRole role) const {

@@ -99,8 +99,7 @@ void LogRoutes::handle_event_stream_request(const ApiRequest& request) {
                          "and snapshot=true, each at most once."));
   }
   if (draining_)
-    return request.respond(
-        problem_response(503, "draining", "This node is shutting down. Ask another node."));
+    return request.respond(not_ready_response("draining", "This node is shutting down. Ask another node."));
   if (!after.value) return subscribe_to_event_stream(request, std::nullopt, true);
   EdgeEventStreams::Position position{*after.value, std::nullopt, epoch.value.value_or(0), era.value,
                                       snapshot.value.has_value()};
@@ -125,14 +124,13 @@ void LogRoutes::subscribe_to_event_stream(const ApiRequest& request,
     }
     if (!parts_.log.is_up_to_date())
       return request.respond(
-          problem_response(503, "behind", "This node has not read the log that far yet. Try again soon."));
+          not_ready_response("behind", "This node has not read the log that far yet. Try again soon."));
   }
   if (draining_)
-    return request.respond(
-        problem_response(503, "draining", "This node is shutting down. Ask another node."));
+    return request.respond(not_ready_response("draining", "This node is shutting down. Ask another node."));
   if (parts_.log.has_fatal_error())
     return request.respond(
-        problem_response(503, "behind", "This node can no longer follow the log. Ask another node."));
+        not_ready_response("behind", "This node can no longer follow the log. Ask another node."));
   if (request.call->request().method == http::Method::kHead) return request.respond({});
   // Starting a new era (a new generation of the log, after it has lost entries) invalidates every cache. So
   // the caller must have permission to purge everything.

@@ -96,9 +96,9 @@ void PrometheusTargetRoutes::handle(RouteId, const ApiRequest& request) {
     // missing from a response.
     if (known == nullptr && !is_complete)
       return request.respond(
-          problem_response(503, "starting",
-                           "This node has just started, and not every edge has reported to it yet. "
-                           "Ask again in a few seconds."));
+          not_ready_response("starting",
+                             "This node has just started, and not every edge has reported to it yet. "
+                             "Ask again in a few seconds."));
     const auto target =
         known == nullptr ? std::nullopt : reachable_metrics_target(known->report.metrics, known->from);
     if (target) write_target(edge, *target, writer);

@@ -83,7 +83,7 @@ struct RecoveryRoutes::Decision {
 
 void RecoveryRoutes::handle(RouteId route, const ApiRequest& request) {
   if (!deps_.log.is_up_to_date())
-    return request.respond(problem_response(503, "unavailable", "This node's log is not current."));
+    return request.respond(not_ready_response("unavailable", "This node's log is not current."));
   if (route == RouteId::kHoldReport) return record_report(request);
   if (route == RouteId::kRecovery) return list_differences(request);
   decide(request);

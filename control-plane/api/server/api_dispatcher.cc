@@ -38,10 +38,9 @@ void ApiDispatcher::handle(const std::shared_ptr<ApiCall>& call, bool refreshed)
   // Without cluster state no caller can be authenticated. Return 503 rather than rate-limiting everyone as
   // anonymous.
   if (!is_public && !log_.has_loaded_state())
-    return call->respond(problem_response(
-        503, "store-unavailable",
-        "This node cannot check tokens and certificates yet: " + std::string(unavailability_reason(log_)) +
-            ". Try again soon."));
+    return call->respond(not_ready_response(
+        "store-unavailable", "This node cannot check tokens and certificates yet: " +
+                                 std::string(unavailability_reason(log_)) + ". Try again soon."));
   ApiRequest request{call, {}, {}, std::string(query_of(head.path)), std::move(match.id)};
   const AuthResult result = is_public ? AuthResult() : authorise(*match.route, request);
   // Exempt health probes from rate limits: they may share an address with other clients, and a rejection
@@ -59,9 +58,9 @@ void ApiDispatcher::handle(const std::shared_ptr<ApiCall>& call, bool refreshed)
   // node.
   if (result.is_unknown && !log_.is_up_to_date())
     return call->respond(
-        problem_response(503, "store-unavailable",
-                         "This node cannot check the token or certificate, because the store does not "
-                         "answer. Try again soon."));
+        not_ready_response("store-unavailable",
+                           "This node cannot check the token or certificate, because the store does not "
+                           "answer. Try again soon."));
   if (result.refusal) return call->respond(*result.refusal);
   std::string tenant = tenant_of(request.token);
   call->read_body(

@@ -19,6 +19,9 @@ struct ApiResponse {
 // Builds a problem details response (RFC 9457). `code` is a stable identifier for programs, and `detail` a
 // message for people.
 ApiResponse problem_response(int status, std::string_view code, std::string_view detail);
+// Builds the 503 of a node that starts, stops or lags behind the log, and has therefore not processed the
+// request. It tells the client that any request may be repeated.
+ApiResponse not_ready_response(std::string_view code, std::string_view detail);
 // Converts a log or store error into an API error response.
 ApiResponse response_for_error(const Error& error);
 

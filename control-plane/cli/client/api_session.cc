@@ -61,8 +61,8 @@ bool may_repeat_request(const http::ClientRequest& request, const Result<http::C
            (is_idempotent && answer.error().code == ErrorCode::kClosed);
   if (answer->status != 503) return false;
   const Result<wire::Json> problem = wire::Json::parse(answer->body);
-  const wire::Json* const type = problem ? problem->find("type") : nullptr;
-  return type != nullptr && (type->text().ends_with(":starting") || type->text().ends_with(":draining"));
+  const wire::Json* const retryable = problem ? problem->find("retryable") : nullptr;
+  return retryable != nullptr && retryable->as_bool();
 }
 
 Error with_key(Error error, const std::string& key) {
