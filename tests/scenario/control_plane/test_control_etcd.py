@@ -1,12 +1,15 @@
 """A control plane of three nodes on three real etcd servers, which are killed and stopped."""
 
 import base64
+import json
 import os
+import re
 import signal
+import subprocess
 import threading
 import time
 
-from conftest import PATIENCE_S, Late, in_time
+from conftest import PATIENCE_S, Late, binary, in_time
 from control import control, etcd, first_token  # noqa: F401 - fixtures
 from edge_link import until
 
@@ -152,7 +155,7 @@ def test_without_a_quorum_reads_and_streams_go_on_and_the_rest_is_said(control, 
         cluster.signal(i, signal.SIGSTOP)
     status, problem, fields = purge(nodes[1], admin, "lost?", "lost?")
     assert status == 503 and problem["type"] == "urn:meridian:problem:store-unavailable"
-    assert fields["Retry-After"] == "1"
+    assert fields["Retry-After"] == "1" and "retryable" not in problem
     until(lambda: nodes[1].ask("GET", "/readyz")[0] == 503)
     assert nodes[1].ask("GET", "/healthz")[0] == 200
     assert nodes[1].ask("GET", "/v1/state", token=admin)[1]["purges"]["kept"] == 1
@@ -165,6 +168,24 @@ def test_without_a_quorum_reads_and_streams_go_on_and_the_rest_is_said(control, 
     until(lambda: nodes[2].ask("GET", "/readyz")[0] == 200 and nodes[2].ask("GET", "/v1/state", token=admin)[1]["seq"] >= seq)
     _, log, _ = nodes[2].ask("GET", "/v1/log?kind=purge", token=admin)
     assert [each["payload"]["targets"][0]["tag"] for each in log["entries"]] == ["before", "lost?"]
+
+
+def test_command_waits_for_a_node_that_has_not_read_its_log(control, etcd, tmp_path):
+    cluster = etcd(1)
+    first = control("first", config=config(cluster))
+    admin = first_token([first])
+    cluster.signal(0, signal.SIGSTOP)
+    node = control("starting", config=config(cluster))
+    status, problem, _ = purge(node, admin, "early", "early")
+    assert (status, problem["type"], problem.get("retryable")) == (503, "urn:meridian:problem:store-unavailable", True)
+    login = tmp_path / "login.json"
+    login.touch(0o600)
+    login.write_text(json.dumps({"server": "http://%s:%d" % node.address, "token": admin}))
+    environment = {**os.environ, "MERIDIAN_LOGIN": str(login)}
+    with subprocess.Popen([binary("meridian"), "token", "list"], env=environment, stderr=subprocess.PIPE, text=True) as command:
+        until(lambda: int(re.search(r'answers_total\{status="5xx"\} (\d+)', node.ask("GET", "/metrics")[1])[1]) >= 2)
+        cluster.signal(0, signal.SIGCONT)
+        assert command.wait(PATIENCE_S) == 0, command.stderr.read()
 
 
 def test_one_server_goes_on_when_the_others_are_lost_for_good(control, etcd):
