@@ -43,7 +43,7 @@ std::string describe_exit_statuses(const CLI::App& command, const std::string& p
       {true, "0  success"},
       {true, "1  the request was refused, or is wrong"},
       {true, "2  the command line is wrong"},
-      {true, "3  the outcome is unknown: run the command again"},
+      {path != "completion" && path != "sign", "3  the outcome is unknown: run the command again"},
       {has("--wait") || path == "purge status" || path == "block" || path == "unblock",
        "4  the change is in the log, but not every edge has applied it in time"},
       {path == "purge",

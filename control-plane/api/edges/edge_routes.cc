@@ -150,9 +150,8 @@ std::optional<ApiResponse> EdgeRoutes::check_joining_enabled() const {
         "Edges join over TLS: set `tls` and a cluster key on this node (docs/operate/control-plane.md).");
   }
   if (log_.state()->membership().signing_ca() == nullptr)
-    return problem_response(
-        503, "no-authority",
-        "The cluster has no certificate authority yet; the leader makes it. Try again soon.");
+    return not_ready_response(
+        "no-authority", "The cluster has no certificate authority yet; the leader makes it. Try again soon.");
   return std::nullopt;
 }
 

@@ -80,7 +80,7 @@ void SteeringRoutes::get_steering_map(const ApiRequest& request) const {
   const SteeringState& logged = state.steering_state();
   if (logged.steering_map_assembler().text() == nullptr)
     return request.respond(
-        problem_response(503, "no-map", "The leader has not made a map yet. Try again in a few seconds."));
+        not_ready_response("no-map", "The leader has not made a map yet. Try again in a few seconds."));
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object()

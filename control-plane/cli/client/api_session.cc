@@ -136,7 +136,8 @@ Result<wire::Json> ApiSession::request_json(const std::string& method, const std
   if (!body.empty()) http::append_field(http_request.fields, "Content-Type", "application/json");
   if (!idempotency_key.empty()) http::append_field(http_request.fields, "Idempotency-Key", idempotency_key);
   http_request.body = std::move(body);
-  const Result<http::ClientResponse> answer = send_to_any_node(http_request);
+  const Result<http::ClientResponse> answer =
+      send_to_any_node(http_request, [&] { return send(http_request); });
   if (!answer) return Failure(unknown(answer.error()));
   if (answer->status < 200 || answer->status > 299) return refused(answer->status, answer->body);
   Result<wire::Json> json = wire::Json::parse(answer->body, answer_limits());
@@ -144,13 +145,14 @@ Result<wire::Json> ApiSession::request_json(const std::string& method, const std
   return json;
 }
 
-Result<http::ClientResponse> ApiSession::send_to_any_node(const http::ClientRequest& request) {
+Result<http::ClientResponse> ApiSession::send_to_any_node(
+    const http::ClientRequest& request, const std::function<Result<http::ClientResponse>()>& send_once) {
   constexpr std::int64_t kPauseMs = 200;
   select_ready_node();
   bool has_tls_failed = false;
   for (std::size_t tries = 1;; ++tries) {
     const std::int64_t began_ms = loop_->clock().mono_ms();
-    Result<http::ClientResponse> answer = send(request);
+    Result<http::ClientResponse> answer = send_once();
     if (!may_repeat_request(request, answer)) return answer;
     if (tries >= nodes_.size()) {
       restart_wait_ms_ -= loop_->clock().mono_ms() - began_ms + kPauseMs;
@@ -240,62 +242,59 @@ void ApiSession::sleep_ms(std::int64_t ms) {
 
 Result<void> ApiSession::stream_lines(const std::string& target,
                                       const std::function<bool(std::string_view)>& line) {
-  int status = 0;
   std::string unread;
-  std::optional<Result<void>> end;
-  http::HttpClient::StreamHandlers handlers;
-  handlers.on_head = [&](const http::ResponseHead& head) { status = head.status; };
-  handlers.on_bytes = [&](std::string_view bytes) {
+  bool is_too_long = false;
+  Result<void> end = stream(build_request("GET", target), [&](std::string_view bytes) {
     unread.append(bytes);
-    if (status != 200) return;
     std::size_t begin = 0;
-    for (std::size_t at = 0; !end && (at = unread.find('\n', begin)) != std::string::npos; begin = at + 1) {
-      if (!line(std::string_view(unread).substr(begin, at - begin))) end.emplace();
+    for (std::size_t at = 0; (at = unread.find('\n', begin)) != std::string::npos; begin = at + 1) {
+      if (!line(std::string_view(unread).substr(begin, at - begin))) return false;
     }
     unread.erase(0, begin);
-    if (unread.size() > kMaxLineBytes)
-      end.emplace(
-          fail(ErrorCode::kTooLarge, ErrorSource::kOperator, "the server sent a line that is too long"));
-    if (end) loop_->stop();
-  };
-  handlers.on_end = [&](Result<void> result) {
-    end.emplace(std::move(result));
-    loop_->stop();
-  };
-  select_ready_node();
-  const auto operation =
-      current_node_client().send_streaming(build_request("GET", target), std::move(handlers));
-  while (!end) loop_->run();
-  if (status != 0 && status != 200) return refused(status, unread);
-  return *std::move(end);
+    is_too_long = unread.size() > kMaxLineBytes;
+    return !is_too_long;
+  });
+  if (is_too_long)
+    return fail(ErrorCode::kTooLarge, ErrorSource::kOperator, "the server sent a line that is too long");
+  return end;
 }
 
 Result<void> ApiSession::stream_body(const std::string& target,
                                      const std::function<bool(std::string_view)>& on_chunk) {
-  int status = 0;
-  std::string problem;
+  http::ClientRequest request = build_request("GET", target);
+  request.timeout_ms = kPrepareTimeoutMs;
+  request.idle_timeout_ms = kMaxSilenceMs;
+  return stream(request, on_chunk);
+}
+
+// A stream that has begun is not repeated, because `on_chunk` would get its start twice.
+Result<void> ApiSession::stream(const http::ClientRequest& request,
+                                const std::function<bool(std::string_view)>& on_chunk) {
   std::optional<Result<void>> end;
   const auto finish = [&](Result<void> result) {
     end.emplace(std::move(result));
     loop_->stop();
   };
-  http::HttpClient::StreamHandlers handlers;
-  handlers.on_head = [&](const http::ResponseHead& head) { status = head.status; };
-  handlers.on_bytes = [&](std::string_view piece) {
-    if (status != 200) {
-      problem.append(piece.substr(0, kMaxLineBytes - problem.size()));
-    } else if (!end && !on_chunk(piece)) {
-      finish({});
-    }
-  };
-  handlers.on_end = finish;
-  http::ClientRequest http_request = build_request("GET", target);
-  http_request.timeout_ms = kPrepareTimeoutMs;
-  http_request.idle_timeout_ms = kMaxSilenceMs;
-  select_ready_node();
-  const auto operation = current_node_client().send_streaming(std::move(http_request), std::move(handlers));
-  while (!end) loop_->run();
-  if (status != 0 && status != 200) return refused(status, problem);
+  const auto answer = send_to_any_node(request, [&]() -> Result<http::ClientResponse> {
+    http::ClientResponse response;
+    http::HttpClient::StreamHandlers handlers;
+    handlers.on_head = [&](const http::ResponseHead& head) { response.status = head.status; };
+    handlers.on_bytes = [&](std::string_view piece) {
+      if (response.status != 200) {
+        response.body.append(piece.substr(0, kMaxLineBytes - response.body.size()));
+      } else if (!end && !on_chunk(piece)) {
+        finish({});
+      }
+    };
+    handlers.on_end = finish;
+    end.reset();
+    const auto operation = current_node_client().send_streaming(request, std::move(handlers));
+    while (!end) loop_->run();
+    if (response.status == 0 && !*end) return Failure(end->error());
+    return response;
+  });
+  if (!answer) return Failure(answer.error());
+  if (answer->status != 200) return refused(answer->status, answer->body);
   return *std::move(end);
 }
 

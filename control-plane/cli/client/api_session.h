@@ -50,7 +50,7 @@ class ApiSession {
   // its outcome can be learned.
   void set_timeout(std::int64_t ms);
   bool is_past_deadline() const;
-  // Makes request_json() repeat requests that no node has accepted, so that a node's restart fails no
+  // Makes the session repeat requests that no node has accepted, so that a node's restart fails no
   // command. All requests of the session together wait at most kRestartWaitMs.
   static constexpr std::int64_t kRestartWaitMs = 5000;
   void wait_for_restarting_nodes() { restart_wait_ms_ = kRestartWaitMs; }
@@ -69,7 +69,10 @@ class ApiSession {
              std::vector<http::ServerEndpoint> servers, std::string token);
   http::ClientRequest build_request(const std::string& method, const std::string& target) const;
   Result<http::ClientResponse> send(const http::ClientRequest& request);
-  Result<http::ClientResponse> send_to_any_node(const http::ClientRequest& request);
+  Result<http::ClientResponse> send_to_any_node(
+      const http::ClientRequest& request, const std::function<Result<http::ClientResponse>()>& send_once);
+  Result<void> stream(const http::ClientRequest& request,
+                      const std::function<bool(std::string_view)>& on_chunk);
   http::HttpClient& current_node_client() { return *nodes_[node_]; }
   void select_ready_node();
   void switch_to_next_node() { node_ = (node_ + 1) % nodes_.size(); }

@@ -9,6 +9,7 @@ import subprocess
 import threading
 import time
 
+import pytest
 from conftest import PATIENCE_S, Late, binary, in_time
 from control import control, etcd, first_token  # noqa: F401 - fixtures
 from edge_link import until
@@ -170,7 +171,8 @@ def test_without_a_quorum_reads_and_streams_go_on_and_the_rest_is_said(control, 
     assert [each["payload"]["targets"][0]["tag"] for each in log["entries"]] == ["before", "lost?"]
 
 
-def test_command_waits_for_a_node_that_has_not_read_its_log(control, etcd, tmp_path):
+@pytest.mark.parametrize("arguments", ["token list", "backup copy"])
+def test_command_waits_for_a_node_that_has_not_read_its_log(control, etcd, tmp_path, arguments):
     cluster = etcd(1)
     first = control("first", config=config(cluster))
     admin = first_token([first])
@@ -182,7 +184,7 @@ def test_command_waits_for_a_node_that_has_not_read_its_log(control, etcd, tmp_p
     login.touch(0o600)
     login.write_text(json.dumps({"server": "http://%s:%d" % node.address, "token": admin}))
     environment = {**os.environ, "MERIDIAN_LOGIN": str(login)}
-    with subprocess.Popen([binary("meridian"), "token", "list"], env=environment, stderr=subprocess.PIPE, text=True) as command:
+    with subprocess.Popen([binary("meridian"), *arguments.split()], cwd=tmp_path, env=environment, stderr=subprocess.PIPE, text=True) as command:
         until(lambda: int(re.search(r'answers_total\{status="5xx"\} (\d+)', node.ask("GET", "/metrics")[1])[1]) >= 2)
         cluster.signal(0, signal.SIGCONT)
         assert command.wait(PATIENCE_S) == 0, command.stderr.read()
