@@ -1,5 +1,5 @@
 # Builds and tests the files of a release for a tag such as v1.2.0, and attaches them to a draft.
-# The secret SIGNING_KEY holds the output of `gpg --armor --export-secret-keys`.
+# The secret SIGNING_KEY holds the output of `gpg --armor --export-secret-keys` for a key without a passphrase.
 name: Release
 
 on:
@@ -12,6 +12,7 @@ permissions:
 jobs:
   build:
     strategy:
+      fail-fast: false
       matrix:
         include:
           - { architecture: amd64, runner: ubuntu-24.04 }
@@ -43,14 +44,19 @@ jobs:
           rm "$key"
       - name: Test
         run: MERIDIAN_ARTIFACTS=$PWD/build/artifacts tests/run --soak artifacts
-      # The assets of a release have no folders.
-      - name: Name the assets
+      # The assets of a release have no folders, so they need their own checksums.
+      - name: Name and sign the assets
         working-directory: build/artifacts
+        env:
+          ARCHITECTURE: ${{ matrix.architecture }}
+          SIGNING_KEY: ${{ secrets.SIGNING_KEY }}
         run: |
-          tar --create --file "meridian-${GITHUB_REF_NAME#v}-apt-${{ matrix.architecture }}.tar" apt
-          mv apt/*.deb apt/meridian.gpg . && rm -r apt
-          mv SHA256SUMS SHA256SUMS-${{ matrix.architecture }}
-          mv SHA256SUMS.sig SHA256SUMS-${{ matrix.architecture }}.sig
+          tar --create --file "meridian-${GITHUB_REF_NAME#v}-apt-$ARCHITECTURE.tar" apt
+          mv apt/*.deb apt/meridian.gpg .
+          rm -r apt SHA256SUMS SHA256SUMS.sig
+          sha256sum LIBRARIES* meridian* >"SHA256SUMS-$ARCHITECTURE"
+          printenv SIGNING_KEY | gpg --batch --import
+          gpg --batch --detach-sign "SHA256SUMS-$ARCHITECTURE"
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.architecture }}
