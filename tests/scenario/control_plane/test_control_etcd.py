@@ -171,7 +171,7 @@ def test_without_a_quorum_reads_and_streams_go_on_and_the_rest_is_said(control, 
     assert [each["payload"]["targets"][0]["tag"] for each in log["entries"]] == ["before", "lost?"]
 
 
-@pytest.mark.parametrize("arguments", ["token list", "backup copy"])
+@pytest.mark.parametrize("arguments", ["token list", "logs"])
 def test_command_waits_for_a_node_that_has_not_read_its_log(control, etcd, tmp_path, arguments):
     cluster = etcd(1)
     first = control("first", config=config(cluster))
