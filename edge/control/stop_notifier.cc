@@ -13,6 +13,10 @@ constexpr const char* kStoppedRoute = "/v1/edges/self/stopped";
 // The notice delays a restart, during which the edge's ports are closed.
 constexpr std::int64_t kStopNoticeTimeoutMs = 2000;
 constexpr std::int64_t kReturnPauseMs = 250;
+// A node refuses the notice while this edge has not applied the last change of its own record, such as a
+// drain just before the stop. The notice is then repeated with a newer position.
+constexpr std::int64_t kConflictPauseMs = 100;
+constexpr std::int64_t kMaxConflictMs = 1000;
 // Stands for the position in an unreadable file. It is beyond every log.
 constexpr std::uint64_t kUnknownStopPosition = std::uint64_t{1} << 53U;
 
@@ -22,7 +26,8 @@ StopNotifier::StopNotifier(Dependencies deps)
     : deps_(std::move(deps)),
       path_(deps_.folder + "/stopped"),
       stopped_at_(read_saved_stop()),
-      pause_(deps_.loop, [this] { on_events_applied(); }) {
+      pause_(deps_.loop, [this] { on_events_applied(); }),
+      conflict_pause_(deps_.loop, [this] { send_stop_notice(); }) {
   if (stopped_at_) deps_.state.set_listed_as_stopped(true);
 }
 
@@ -57,26 +62,35 @@ void StopNotifier::send_to_all_nodes(const http::ClientRequest& request,
 }
 
 void StopNotifier::announce_stop(std::int64_t started_ms, std::function<void()> done) {
-  is_stopping_ = true;
+  stop_ = {started_ms, deps_.loop.now_ms() + kMaxConflictMs, std::move(done)};
+  send_stop_notice();
+}
+
+void StopNotifier::send_stop_notice() {
+  stop_.must_repeat = false;
   const std::uint64_t position = log_position();
   http::ClientRequest request;
   request.method = "POST";
   request.target = kStoppedRoute;
   request.timeout_ms = kStopNoticeTimeoutMs;
   if (save_stop(std::max(position, stopped_at_.value_or(0))))
-    request.target += "?after=" + std::to_string(position) + "&started_ms=" + std::to_string(started_ms);
-  send_to_all_nodes(request, [this, position, done = std::move(done)](const Response& response) {
+    request.target +=
+        "?after=" + std::to_string(position) + "&started_ms=" + std::to_string(stop_.started_ms);
+  send_to_all_nodes(request, [this, position](const Response& response) {
     const bool may_be_recorded = response ? response->status != 204 : !response.error().retryable;
     if (may_be_recorded) stopped_at_ = position;
+    if (response && response->status == 409) stop_.must_repeat = true;
     if (--unanswered_ > 0) return;
+    if (stop_.must_repeat && deps_.loop.now_ms() < stop_.repeat_until_ms)
+      return conflict_pause_.arm(kConflictPauseMs);
     // If no node has recorded the stop, purges wait for this edge, so the next process may trust its cache.
     if (!stopped_at_) save_stop(std::nullopt);
-    done();
+    stop_.done();
   });
 }
 
 void StopNotifier::on_events_applied() {
-  if (!stopped_at_ || is_stopping_ || !deps_.is_stream_up()) return;
+  if (!stopped_at_ || stop_.done || !deps_.is_stream_up()) return;
   if (!returned_at_) return announce_return();
   // A crash must not lose purges whose receipts were complete without this edge.
   const EventLogCursor& cursor = deps_.state.log_cursor();

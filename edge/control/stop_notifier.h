@@ -43,11 +43,17 @@ class StopNotifier {
 
  private:
   using Response = Result<http::ClientResponse>;
+  struct Stop {
+    std::int64_t started_ms = 0, repeat_until_ms = 0;
+    std::function<void()> done;  // empty until announce_stop()
+    bool must_repeat = false;
+  };
   std::uint64_t log_position() const;
   std::optional<std::uint64_t> read_saved_stop() const;
   // Returns true if the position is on disk. nullopt erases it.
   bool save_stop(std::optional<std::uint64_t> position) const;
   void send_to_all_nodes(const http::ClientRequest& request, const http::HttpClient::Done& on_response);
+  void send_stop_notice();
   void announce_return();
   void on_return_response(const Response& response);
 
@@ -56,11 +62,12 @@ class StopNotifier {
   // These log positions include the era. The first is set while the log may list this edge as stopped.
   std::optional<std::uint64_t> stopped_at_;
   std::optional<std::uint64_t> returned_at_;
-  bool is_stopping_ = false;
+  Stop stop_;
   std::vector<std::unique_ptr<AsyncOperation>> requests_;
   std::size_t unanswered_ = 0;
   std::size_t older_nodes_ = 0;  // nodes whose release records no stops
   Timer pause_;
+  Timer conflict_pause_;
 };
 
 }  // namespace meridian::edge
