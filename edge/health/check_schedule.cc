@@ -187,8 +187,15 @@ void CheckSchedule::finish(const Key& key, const CheckOutcome& outcome, std::int
   }
   pair.failing_since_ms.reset();
   pair.state = outcome.kind == Kind::kPassed ? State::kPassed : State::kPending;
-  enqueue(key, pair, outcome.kind == Kind::kInconclusive ? kFailing : kRoutine,
-          now_ms + plan_->settings.interval_ms);
+  if (outcome.kind != Kind::kInconclusive) {
+    pair.inconclusive_pause_ms = 0;
+    return enqueue(key, pair, kRoutine, now_ms + plan_->settings.interval_ms);
+  }
+  // A start or a shutdown is soon over, and the fleet's status is unknown while most checks are pending.
+  constexpr std::int64_t kFirstPauseMs = 500;
+  pair.inconclusive_pause_ms =
+      std::min(std::max(2 * pair.inconclusive_pause_ms, kFirstPauseMs), plan_->settings.interval_ms);
+  enqueue(key, pair, kFailing, now_ms + pair.inconclusive_pause_ms);
 }
 
 std::int64_t CheckSchedule::next_start_ms() const {

@@ -195,6 +195,15 @@ TEST_F(CheckScheduleTest, SingleFailureIsNoProblem) {
   EXPECT_EQ(schedule.totals(), (wire::OutsideCheckTotals{1, 0, 0}));
 }
 
+TEST_F(CheckScheduleTest, InconclusiveCheckIsRepeatedSoonAndThenAtTheInterval) {
+  assign(numbered_check_plan(1));
+  run_for(50, CheckKind::kInconclusive);
+  run_for(1000, CheckKind::kPassed);
+  EXPECT_EQ(schedule.totals(), (wire::OutsideCheckTotals{1, 0, 0}));
+  run_for(60'000, CheckKind::kInconclusive);
+  EXPECT_EQ(run_for(60'000, CheckKind::kInconclusive).size(), 4U);
+}
+
 TEST_F(CheckScheduleTest, FailureIsNamedAfterOneIntervalAndOneConfirmation) {
   assign(numbered_check_plan(1));
   run_for(50, CheckKind::kPassed);
