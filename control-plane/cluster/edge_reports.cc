@@ -86,6 +86,7 @@ void EdgeReports::record_status_report(const wire::EdgeStatusReport& report, std
   while (known.samples.size() > 2 && known.samples[1].now_ms <= now_ms - kWindowMs) known.samples.pop_front();
   known.report = report;
   known.received_ms = now_ms;
+  if (!is_same_run) known.first_received_ms = now_ms;
   known.received_wall_ms = wall_ms;
   known.from = std::move(from);
   for (EdgeReportObserver* observer : std::vector<EdgeReportObserver*>(observers_)) {
@@ -148,7 +149,10 @@ EdgeReports::Liveness EdgeReports::edge_liveness(const EdgeRecord& edge, std::in
   // An edge that has just stopped serves nothing, so it cannot be late.
   if (is_edge_stopped(edge, *this)) return Liveness::kDraining;
   const EdgeStatus& known = *find(edge.name);
-  if (!known.has_applied_entry(expected_applied_seq(now_ms))) return Liveness::kLate;
+  // A new process gets as much time for the existing entries as a running one gets for a new entry.
+  if (now_ms - known.first_received_ms >= limits_.late_ms &&
+      !known.has_applied_entry(expected_applied_seq(now_ms)))
+    return Liveness::kLate;
   return edge.draining || known.report.draining ? Liveness::kDraining : Liveness::kUp;
 }
 

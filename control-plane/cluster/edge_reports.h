@@ -54,8 +54,9 @@ class EdgeReports {
     wire::EdgeStatusReport report;
     std::int64_t received_ms = 0;
     std::int64_t received_wall_ms = 0;
-    std::string from;             // the address that the report came from
-    std::uint64_t first_seq = 0;  // log position that the edge had already applied at its first report
+    std::int64_t first_received_ms = 0;  // of the reports of the edge's current process
+    std::string from;                    // the address that the report came from
+    std::uint64_t first_seq = 0;         // log position that the edge had already applied at its first report
     std::deque<ProgressRecord> progress;  // history of the edge's log position, oldest first
 
     // Number of purged objects, keyed by the purge's sequence number.

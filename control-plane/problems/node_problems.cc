@@ -15,6 +15,7 @@ constexpr std::uint64_t kMaxLoadPermille = 900;
 struct TroubledEdges {
   std::vector<std::string> silent = {}, late = {}, busy = {};
   std::int64_t silent_since_ms = INT64_MAX;  // the earliest of the silent edges' last reports
+  std::uint64_t starting = 0;                // edges without a report that do not count as silent
   bool has_unheard = false;                  // true if a silent edge has never reported to this node
   bool has_lost = false;                     // true if a silent edge has not announced its shutdown
 };
@@ -29,6 +30,10 @@ std::map<std::string, TroubledEdges> troubled_edges_by_region(const NodeProblemI
     if (presence != Presence::kUnreachable) {
       if (presence == Presence::kLate) region.late.push_back(name);
       if (known->report.load_permille >= kMaxLoadPermille) region.busy.push_back(name);
+      continue;
+    }
+    if (input.starting_edges.contains(name)) {
+      ++region.starting;
       continue;
     }
     region.silent.push_back(name);
@@ -75,16 +80,17 @@ FleetProblem make_verdict_problem(const std::string& region, const VerdictRecord
 
 void detect_edge_problems(const std::string& region, const RegionTotals& sum, const TroubledEdges& troubled,
                           std::vector<FleetProblem>& to) {
-  const auto add = [&](wire::ProblemKind kind, Presence presence, std::string cause) -> FleetProblem& {
+  const auto add = [&](wire::ProblemKind kind, std::uint64_t edges, std::string cause) -> FleetProblem& {
     FleetProblem& problem = to.emplace_back(make_region_problem(kind, region, std::move(cause)));
-    problem.edges = sum.edges[static_cast<std::size_t>(presence)];
+    problem.edges = edges;
     problem.total_edges = joined_edges(sum);
     problem.detail = "This affects " + std::to_string(problem.edges) + " of the region's " +
                      std::to_string(problem.total_edges) + (problem.total_edges == 1 ? " edge." : " edges.");
     return problem;
   };
-  if (sum.edges[static_cast<std::size_t>(Presence::kUnreachable)] > 0) {
-    FleetProblem& problem = add(wire::ProblemKind::kEdgesUnreachable, Presence::kUnreachable,
+  if (const auto unheard = sum.edges[static_cast<std::size_t>(Presence::kUnreachable)];
+      unheard > troubled.starting) {
+    FleetProblem& problem = add(wire::ProblemKind::kEdgesUnreachable, unheard - troubled.starting,
                                 "The control node gets no reports from these edges.");
     problem.edge_names = troubled.silent;
     if (problem.edges == problem.total_edges) {
@@ -96,8 +102,8 @@ void detect_edge_problems(const std::string& region, const RegionTotals& sum, co
     if (!troubled.silent.empty() && !troubled.has_unheard) problem.began_ms = troubled.silent_since_ms;
     problem.is_start_exact = true;
   }
-  if (sum.edges[static_cast<std::size_t>(Presence::kLate)] > 0) {
-    add(wire::ProblemKind::kEdgesLate, Presence::kLate,
+  if (const auto late = sum.edges[static_cast<std::size_t>(Presence::kLate)]; late > 0) {
+    add(wire::ProblemKind::kEdgesLate, late,
         "The edges report, but lag behind the log, so they may serve content that was purged.")
         .edge_names = troubled.late;
   }

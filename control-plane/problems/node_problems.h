@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,8 @@ struct NodeProblemInput {
   const EdgeReports& reports;
   const GoneEdgeDetector& gone_edges;
   std::int64_t now_ms = 0;
+  // Edges that have just joined, and whose first report is not due yet.
+  std::set<std::string> starting_edges = {};
 };
 std::vector<FleetProblem> detect_node_problems(const NodeProblemInput& input);
 

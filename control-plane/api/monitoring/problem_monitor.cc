@@ -98,15 +98,12 @@ void ProblemMonitor::evaluate() {
 std::vector<FleetProblem> ProblemMonitor::detect_problems(std::vector<ReportingEdge>& edges) {
   const ClusterState& state = *log_.state();
   const auto regions = edge_totals_by_region(state.membership().edges(), reports_, evaluated_ms_);
-  std::vector<FleetProblem> found = detect_node_problems(
-      {state, log_.is_up_to_date(), health_.is_enabled(), regions, reports_, gone_edges_, evaluated_ms_});
-  // An edge that has just joined is still starting.
-  std::erase_if(found, [this](const FleetProblem& each) {
-    return each.is(wire::ProblemKind::kEdgesUnreachable) &&
-           std::ranges::all_of(each.edge_names, [this](const std::string& name) {
-             return first_report_due_ms_.contains(name) && evaluated_ms_ < first_report_due_ms_.at(name);
-           });
-  });
+  NodeProblemInput input{state,    log_.is_up_to_date(), health_.is_enabled(), regions,
+                         reports_, gone_edges_,          evaluated_ms_};
+  for (const auto& [name, due_ms] : first_report_due_ms_) {
+    if (evaluated_ms_ < due_ms) input.starting_edges.insert(name);
+  }
+  std::vector<FleetProblem> found = detect_node_problems(input);
   const auto append = [&found](std::vector<FleetProblem> more) {
     std::move(more.begin(), more.end(), std::back_inserter(found));
   };

@@ -59,6 +59,20 @@ TEST_F(EdgeReportsTest, WhereAnEdgeIs) {
   EXPECT_EQ(reports_.edge_liveness(edge, now_), Presence::kUnreachable);
 }
 
+TEST_F(EdgeReportsTest, NewProcessGetsTimeToReadTheLog) {
+  reports_.record_log_position(10, now_);
+  wire::EdgeStatusReport behind = report("a", 0);
+  for (int process = 0; process < 2; ++process) {
+    now_ += 60'000;
+    ++behind.started_ms;
+    say(behind);
+    now_ += 1999;
+    say(behind);
+    EXPECT_EQ(reports_.edge_liveness(joined("a"), now_), Presence::kUp);
+    EXPECT_EQ(reports_.edge_liveness(joined("a"), now_ + 1), Presence::kLate);
+  }
+}
+
 TEST_F(EdgeReportsTest, WhenAnEntryWasApplied) {
   say(report("a", 10));
   const EdgeReports::EdgeStatus& known = *reports_.find("a");

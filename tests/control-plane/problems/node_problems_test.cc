@@ -63,6 +63,41 @@ TEST_F(FindingsTest, TheWorstComesFirst) {
                                  R"("runbook":"MeridianRegionLosesEdges"}])"));
 }
 
+TEST_F(FindingsTest, StartingEdgeIsNotSilentWhateverTheStateOfTheOthers) {
+  const std::vector<std::string> names = {"a", "b", "c"};
+  for (const std::string& name : names) {
+    EdgeRecord edge;
+    edge.name = name, edge.region = "eu", edge.key = name + "1", edge.serials = {edge.key};
+    edge.until_ms = 1'000'000;
+    LogEntry entry;
+    entry.prev = state_.last_applied_seq(), entry.seq = entry.prev + 1, entry.kind = "edge";
+    entry.payload = make_edge_admitted_payload(edge, {"token", "d1"});
+    ASSERT_EQ(state_.apply(entry), std::nullopt);
+  }
+  enum State : std::uint8_t { kStarting, kStopped, kLost, kStates };
+  const std::map<std::string, RegionTotals> regions = {{"eu", region(names.size(), 1)}};
+  for (int combination = 0; combination < kStates * kStates * kStates; ++combination) {
+    SCOPED_TRACE(combination);
+    GoneEdgeDetector detector(reports_, {});
+    NodeProblemInput input{state_, true, true, regions, reports_, detector, loop_->now_ms()};
+    std::vector<std::string> silent;
+    auto severity = wire::ProblemSeverity::kNotice;
+    for (int rest = combination; const std::string& name : names) {
+      const int state = std::exchange(rest, rest / kStates) % kStates;
+      if (state == kStarting) input.starting_edges.insert(name);
+      if (state != kStarting) silent.push_back(name);
+      if (state == kStopped) detector.record_clean_stop(*state_.membership().find_edge(name), input.now_ms);
+      if (state == kLost) severity = wire::ProblemSeverity::kWarning;
+    }
+    const std::vector<FleetProblem> problems = detect_node_problems(input);
+    ASSERT_EQ(problems.size(), silent.empty() ? 0U : 1U);
+    if (silent.empty()) continue;
+    EXPECT_EQ(problems[0].edge_names, silent);
+    EXPECT_EQ(problems[0].edges, silent.size());
+    EXPECT_EQ(problems[0].severity, severity);
+  }
+}
+
 TEST_F(FindingsTest, AVerdictCountsWhileTheRegionIsObserved) {
   LogEntry entry;
   entry.seq = 1, entry.kind = "verdict";
