@@ -78,7 +78,7 @@ void StopNotifier::send_stop_notice() {
         "?after=" + std::to_string(position) + "&started_ms=" + std::to_string(stop_.started_ms);
   send_to_all_nodes(request, [this, position](const Response& response) {
     const bool may_be_recorded = response ? response->status != 204 : !response.error().retryable;
-    if (may_be_recorded) stopped_at_ = position;
+    if (may_be_recorded) stopped_at_ = std::max(position, stopped_at_.value_or(0));
     if (response && response->status == 409) stop_.must_repeat = true;
     if (--unanswered_ > 0) return;
     if (stop_.must_repeat && deps_.loop.now_ms() < stop_.repeat_until_ms)
@@ -102,7 +102,8 @@ void StopNotifier::on_events_applied() {
 }
 
 void StopNotifier::announce_return() {
-  if (unanswered_ > 0 || pause_.is_armed()) return;
+  // The previous process may repeat its stop notice while it holds the journal.
+  if (unanswered_ > 0 || pause_.is_armed() || deps_.state.is_journal_locked_elsewhere()) return;
   older_nodes_ = 0;
   http::ClientRequest request;
   request.method = "DELETE";
