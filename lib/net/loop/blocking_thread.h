@@ -19,15 +19,18 @@ class BlockingThread {
   BlockingThread(const BlockingThread&) = delete;
   BlockingThread& operator=(const BlockingThread&) = delete;
 
-  // Runs `work` on the thread, then calls `done` with its result on the event loop.
+  // Runs `work` on the thread, then calls `done` with its result on the event loop. The thread never
+  // copies or destroys `done`, which may therefore own objects of the loop.
   template <class Work, class Done>
   void submit_job(Work work, Done done) {
-    pool_.submit({[this, work = std::move(work), done = std::move(done)]() mutable {
-      auto result = std::make_shared<decltype(work())>(work());
-      loop_.post([token = cancellation_.token(), result = std::move(result), done = std::move(done)] {
-        if (!token.is_cancelled()) done(std::move(*result));
-      });
-    }});
+    // Moving a lambda copies its const captures, so the thread moves only a pointer to it.
+    pool_.submit(
+        {[this, work = std::move(work), done = std::make_shared<const Done>(std::move(done))]() mutable {
+          auto result = std::make_shared<decltype(work())>(work());
+          loop_.post([token = cancellation_.token(), result = std::move(result), done = std::move(done)] {
+            if (!token.is_cancelled()) (*done)(std::move(*result));
+          });
+        }});
   }
 
  private:
