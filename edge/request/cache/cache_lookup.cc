@@ -26,8 +26,10 @@ std::string_view find_header_value(std::string_view lines, std::string_view name
   return {};
 }
 
-std::int64_t response_time_s(const CacheLookupResult& found) {
-  return found.object ? std::int64_t{found.object->meta().response_time_s} : INT64_MIN;
+// The time has whole seconds, so the sequence number orders the responses before and after a purge.
+std::pair<std::int64_t, std::uint64_t> fetch_order(const CacheLookupResult& found) {
+  if (!found.object) return {INT64_MIN, 0};
+  return {found.object->meta().response_time_s, found.object->meta().fill_seq};
 }
 
 }  // namespace
@@ -69,7 +71,7 @@ CacheLookupResult CacheLookup::find() {
       lookup_cached_response(context_.store(), cold_objects_, request_state_.key.text, request_state_.hash,
                              request_state_.head().fields, request_state_.worker_site_state().vary_policy,
                              context_.now_s(), variant_key_);
-  seen_response_time_s_ = response_time_s(found);
+  seen_fetch_order_ = fetch_order(found);
   // Ignore a response that is invalidated, or that was cached for another site to which the host belonged
   // before.
   if (found.object && (found.object->meta().site != request_state_.site->id || is_invalidated(*found.object)))
@@ -94,7 +96,7 @@ bool CacheLookup::has_newer_response() const {
       lookup_cached_response(context_.store(), cold_objects_, request_state_.key.text, request_state_.hash,
                              request_state_.head().fields, request_state_.worker_site_state().vary_policy,
                              context_.now_s(), variant);
-  return response_time_s(found) > seen_response_time_s_;
+  return fetch_order(found) > seen_fetch_order_;
 }
 
 CacheLookupResult CacheLookup::find_partial_response() const {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "edge/fill/collapsing/cold_tier_lookup.h"
@@ -63,7 +64,8 @@ class CacheLookup final : private FillReader, private ColdLookupRequester {
   const RequestState& request_state_;
   StepRunner& runner_;
   std::string variant_key_;
-  std::int64_t seen_response_time_s_ = 0;  // of the response that find() saw, even if it was unusable
+  // Identifies the response that find() saw, even if it was unusable.
+  std::pair<std::int64_t, std::uint64_t> seen_fetch_order_;
   // Objects returned by the cold tiers, which RAM may not have admitted.
   std::vector<Ref<const Object>> cold_objects_;
   // Bit set of the cache key types (primary, variant, partial) already looked up in the cold tiers.

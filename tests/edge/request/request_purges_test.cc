@@ -174,6 +174,27 @@ TEST_F(PurgeFlow, A304ReplacesTheTagsOfTheFieldsThatItHas) {
   EXPECT_EQ(origin.asked(), 4);
 }
 
+// Returns the first body other than `stale`, or `stale` after the time limit.
+std::string body_after(Edge& edge, const std::string& stale) {
+  const auto deadline = std::chrono::steady_clock::now() + live::kPatience;
+  std::string body = stale;
+  while (body == stale && std::chrono::steady_clock::now() < deadline) body = edge.get("/a").body;
+  return body;
+}
+
+// A worker may find the stale response just before another worker's refresh ends.
+TEST_F(PurgeFlow, EachSoftPurgeCausesOneFetchUnderConcurrentRequests) {
+  versions.fields = "Cache-Control: max-age=1000, stale-while-revalidate=60\r\nSurrogate-Key: red\r\n";
+  Edge edge(origin);
+  edge.get("/a");
+  for (unsigned purge = 1; purge <= 200; ++purge) {
+    edge.purge(purge, kSoft, PurgeScope::kTag, "red");
+    const std::jthread other([&] { body_after(edge, std::to_string(purge)); });
+    ASSERT_EQ(body_after(edge, std::to_string(purge)), std::to_string(purge + 1));
+  }
+  EXPECT_EQ(origin.asked(), 201);
+}
+
 TEST_F(PurgeFlow, ASoftPurgeIsServedWhileItIsRevalidated) {
   versions.fields = "Cache-Control: max-age=1000, stale-while-revalidate=60\r\nSurrogate-Key: red\r\n";
   Edge edge(origin);
@@ -184,8 +205,7 @@ TEST_F(PurgeFlow, ASoftPurgeIsServedWhileItIsRevalidated) {
   EXPECT_TRUE(has(stale.field("Cache-Status"), "hit")) << stale.head;
   EXPECT_TRUE(has(stale.field("Cache-Status"), "soft-purged")) << stale.head;
   ASSERT_TRUE(origin.wait_asked(2));
-  while (edge.get("/a").body != "2") {
-  }
+  EXPECT_EQ(body_after(edge, "1"), "2");
   EXPECT_EQ(origin.asked(), 2);
 }
 
