@@ -53,12 +53,14 @@ unit_test() {
   if [[ -n ${MERIDIAN_QUICK:-} ]]; then excluded+=:$only_counting; fi
   rm -f "$report"
   GTEST_TOTAL_SHARDS=$parts GTEST_SHARD_INDEX=$part timeout --foreground "$unit_test_limit_s" \
-    "${run[@]+"${run[@]}"}" "$binary" --gtest_output="json:$report" --gtest_brief=1 \
+    "${run[@]+"${run[@]}"}" "$binary" --gtest_output="json:$report" \
     --gtest_filter="-$excluded" >"$log" 2>&1
   status=$?
   "$python" tests/results.py gtest "$preset ${binary##*/}" "$status" "$report" >>"$results"
   [[ $status -eq 0 ]] && return
   printf '%s\n' "$name failed:"
+  # Without the passed tests, the last line names a test that has hung or crashed.
+  sed -i -E '/^\[ RUN /{$!N;/\n\[ +OK /d};/^(\[-+\]|$)/d' "$log"
   show_cause "$log"
   return 1
 }
