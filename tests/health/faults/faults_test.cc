@@ -14,13 +14,28 @@ namespace meridian::faults {
 namespace {
 
 struct SearchOptions {
-  std::uint64_t from = 1, schedules = 0, examples = 10;
+  std::uint64_t from = 1, schedules = 0, examples = 10, timing = 0;
   bool prints_trace = false, stops_at_first = false, only_hard = false, flaps = false;
 };
 
-// Such schedules have the least evidence and the most violations, and are quick to simulate.
+// Two regions whose probes of each other fail have the least evidence and nearly all violations.
 bool is_hard(const Schedule& schedule) {
-  return schedule.is_quiet && schedule.fleet.regions <= 3 && schedule.network_faults.size() == 2;
+  const Topology& fleet = schedule.fleet;
+  const auto hits_probes = [&](const NetworkFault& fault) {
+    for (const HostId edge : fleet.edges) {
+      for (HostId observer = 0; observer < fleet.control_nodes.front(); ++observer) {
+        for (const std::uint16_t port : fleet.ports) {
+          const Flow flow{observer, edge, port, fault.family.value_or(Family::kIpv4)};
+          if (fault.hits(flow, fault.hits_sent == fault.where[edge] ? Sender::kServer : Sender::kClient,
+                         kFullPacketBytes))
+            return true;
+        }
+      }
+    }
+    return false;
+  };
+  return fleet.regions == 2 && schedule.network_faults.size() + schedule.program_faults.size() == 2 &&
+         std::ranges::any_of(schedule.network_faults, hits_probes);
 }
 
 // Prints a summary, and returns the number of schedules with a violation.
@@ -34,7 +49,7 @@ std::uint64_t search(const SearchOptions& options) {
     if (options.only_hard && !is_hard(schedule)) continue;
     ++count;
     if (options.prints_trace) std::cout << schedule.describe() << "\n";
-    const Outcome outcome = simulate(schedule, seed, options.prints_trace);
+    const Outcome outcome = simulate(schedule, seed + (options.timing << 40), options.prints_trace);
     violating += outcome.violations.empty() ? 0 : 1;
     failovers += outcome.required_failover ? 1 : 0;
     reports += outcome.required_report ? 1 : 0;
@@ -94,6 +109,7 @@ int main(int argc, char** argv) {
   meridian::faults::SearchOptions options;
   const std::map<std::string, std::uint64_t*> numbers = {{"--seed", &options.from},
                                                          {"--from", &options.from},
+                                                         {"--timing", &options.timing},
                                                          {"--schedules", &options.schedules},
                                                          {"--examples", &options.examples}};
   options.schedules = 1;
@@ -110,7 +126,7 @@ int main(int argc, char** argv) {
       *numbers.at(flag) = std::strtoull(argv[++i], nullptr, 10);
     } else {
       std::cerr << "usage: faults_test [--seed N | --schedules N [--from N] [--examples N] [--until-found] "
-                   "[--hard]] [--flapping]\n";
+                   "[--hard]] [--flapping] [--timing N]\n";
       return 2;
     }
   }
