@@ -17,6 +17,13 @@ PeerEdgeStatus status_as_optional_relay(const FetchContext& scope, std::uint16_t
   return status;
 }
 
+std::int64_t last_response_of_group_ms(upstream::SharedUpstreamGroup& group) {
+  std::int64_t last_ms = INT64_MIN;
+  for (std::size_t i = 0; i < group.target_count(); ++i)
+    last_ms = std::max(last_ms, group.target(i).last_good_response_ms());
+  return last_ms;
+}
+
 }  // namespace
 
 std::optional<OptionalRelay> OptionalRelay::choose_for_speed(const FetchContext& scope,
@@ -45,6 +52,20 @@ std::optional<OptionalRelay> OptionalRelay::choose_for_speed(const FetchContext&
   });
   if (route.size == 0) return std::nullopt;
   return OptionalRelay(scope, route.steps[0], false);
+}
+
+bool OptionalRelay::may_return_with_origin(const FetchContext& scope, const OriginRequest& request) {
+  constexpr std::int64_t kMinSilenceMs = 10'000, kPingLagMs = 2000;
+  if (!request.may_use_optional_relay() || !request.may_relay_for_speed()) return false;
+  const PeerTable& table = scope.view->peers->peer_table();
+  const auto choice = scope.site().origins->relay_preference().choice();
+  const RegionRing* const region = choice ? table.find_other_region(choice->region) : nullptr;
+  if (region == nullptr) return false;
+  std::int64_t relay_ms = INT64_MIN;
+  for (const std::uint16_t edge : region->edges)
+    relay_ms = std::max(relay_ms, last_response_of_group_ms(*table.edges()[edge].group));
+  return relay_ms < scope.context.loop().now_ms() - kMinSilenceMs &&
+         last_response_of_group_ms(*scope.site().origins) < relay_ms + kPingLagMs;
 }
 
 std::vector<OptionalRelay> OptionalRelay::list_alternatives(const FetchContext& scope,

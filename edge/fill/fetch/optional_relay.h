@@ -19,6 +19,9 @@ class OptionalRelay {
                                                        const OriginRequest& request,
                                                        const upstream::UpstreamRequest& direct,
                                                        bool is_repeatable);
+  // Returns true if the site's relays have fallen silent, and no origin has answered since. If this edge was
+  // cut off, both routes return together.
+  static bool may_return_with_origin(const FetchContext& scope, const OriginRequest& request);
   // Returns a relay in each of the two nearest regions, for a request whose usual route fails.
   static std::vector<OptionalRelay> list_alternatives(const FetchContext& scope, const OriginRequest& request,
                                                       bool may_be_unproven);

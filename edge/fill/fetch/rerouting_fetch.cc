@@ -21,6 +21,23 @@ constexpr std::size_t kUnacknowledgedBodyBytes = std::size_t{256} << 10U;
 // the connect timeout. The relay attempts take the place of direct retries.
 constexpr std::int64_t kRelayTimeoutFactor = 2;
 
+// After a partition, a read waits this long for the relay's first ping.
+constexpr std::int64_t kRelayReturnMs = 1000, kRelayPollMs = 50;
+
+// Stands in for the direct fetch of a request without a body, until its route is chosen.
+class UnstartedFetch final : public upstream::UpstreamFetch {
+ public:
+  void send_body(std::string_view) override {}
+  void finish_body(std::string_view) override {}
+  bool can_accept_body_bytes() const override { return false; }
+  void pause() override {}
+  void resume() override {}
+  const upstream::FetchDiagnostics& diagnostics() const override { return diagnostics_; }
+
+ private:
+  upstream::FetchDiagnostics diagnostics_;
+};
+
 // Returns true for the 502 page that a relay running an older release generates when it cannot reach the
 // origin. Unlike an origin's 502, that page has no Via header.
 bool is_relay_error_page(const http::ResponseHead& head) {
@@ -40,8 +57,18 @@ ReroutingFetch::ReroutingFetch(const FetchContext& scope, OriginRequest& request
       has_body_(direct.has_body),
       is_repeatable_(http::is_safe_method(direct.head->method) && !direct.has_body),
       selector_(scope, request, direct),
-      stall_timer_(scope.context.loop(), [this] { on_origin_response_overdue(); }) {
+      stall_timer_(scope.context.loop(), [this] {
+        relay_return_deadline_ms_ ? poll_relay_return() : on_origin_response_overdue();
+      }) {
   if (try_start_optional_relay_fetch(direct)) return;
+  // Otherwise all clients that have waited for the end of a partition would bypass the relay's cache at once.
+  if (is_repeatable_ && reachability_.current_path_fault() == NetworkPathFault::kNone &&
+      OptionalRelay::may_return_with_origin(scope, request)) {
+    direct_ = std::make_unique<UnstartedFetch>();
+    relay_return_deadline_ms_ = now_ms() + kRelayReturnMs;
+    stall_timer_.arm(kRelayPollMs);
+    return;
+  }
   // A lossy path still delivers, which is safer for a request that cannot be repeated.
   if (is_repeatable_ && scope.site().origins->are_all_paths_lossy() && try_start_relay_fetch()) return;
   // Connect to the origin directly if it is considered reachable. Also do so if this edge is relaying for
@@ -81,6 +108,18 @@ bool ReroutingFetch::try_start_optional_relay_fetch(const upstream::UpstreamRequ
   // The relay's connection has no timeout while it waits for more of the body.
   if (request_.has_body()) stall_timer_.arm(scope_.site().origin_options.between_bytes_timeout_ms);
   return true;
+}
+
+void ReroutingFetch::poll_relay_return() {
+  http::RequestHead head;
+  const upstream::UpstreamRequest direct = request_.build_origin_request(head, conditions_);
+  if (try_start_optional_relay_fetch(direct))
+    direct_.reset();
+  else if (now_ms() >= relay_return_deadline_ms_)
+    start_direct_fetch(direct);
+  else
+    return stall_timer_.arm(kRelayPollMs);
+  relay_return_deadline_ms_.reset();
 }
 
 void ReroutingFetch::start_direct_fetch(const upstream::UpstreamRequest& request) {

@@ -78,6 +78,7 @@ class ReroutingFetch final : public upstream::UpstreamFetch, private upstream::F
   upstream::UpstreamFetch& active_fetch() const { return direct_ ? *direct_ : *relay_; }
   std::int64_t now_ms() const { return scope_.context.loop().now_ms(); }
   bool try_start_optional_relay_fetch(const upstream::UpstreamRequest& direct);
+  void poll_relay_return();
   void start_direct_fetch(const upstream::UpstreamRequest& request);
   bool has_untried_relay();
   bool try_start_relay_fetch();
@@ -122,7 +123,8 @@ class ReroutingFetch final : public upstream::UpstreamFetch, private upstream::F
   std::optional<OptionalRelay> optional_relay_;
   std::unique_ptr<PeerRoute> relays_;  // candidate relays; nullptr until first needed
   std::size_t next_relay_ = 0;
-  std::int64_t relays_until_ms_ = 0;  // deadline after which no further relay is tried
+  std::int64_t relays_until_ms_ = 0;                      // deadline after which no further relay is tried
+  std::optional<std::int64_t> relay_return_deadline_ms_;  // set while no route is chosen
   Timer stall_timer_;
   RelayHandler relay_handler_{*this};
   // At least one of `direct_` and `relay_` exists. Both run only while a stalled direct request is hedged.

@@ -193,6 +193,34 @@ TEST(Distance, ALinkIsUsedSoonAfterOneOutageButNotWhileItFlaps) {
   });
 }
 
+TEST(Distance, FirstReadsAfterAPartitionUseTheRelay) {
+  for_each_seed(20, [](DistantApp& s) {
+    s.start_app({});
+    start_fleet(s);
+    s.internet.block(s.relay_host.machine, s.near_host.machine);
+    s.internet.block(s.app_host.machine, s.near_host.machine);
+    s.wait(s.dice.between(15 * kSecond, 90 * kSecond));
+    s.internet.unblock_all();
+    const LedgerCall& first = s.send(0);
+    s.check_calls();
+    EXPECT_TRUE(s.was_relayed(first));
+  });
+}
+
+TEST(Distance, ReadsStopWaitingForADeadRelayOnceTheAppAnswers) {
+  for_each_seed(20, [](DistantApp& s) {
+    s.start_app({});
+    start_fleet(s);
+    s.kill_relay();
+    for (const std::int64_t allowed_wait_us : {1100 * kMs, 0 * kMs, 0 * kMs}) {
+      s.wait(s.dice.between(15 * kSecond, 30 * kSecond));
+      const LedgerCall& call = s.send(0);
+      s.check_calls();
+      EXPECT_LT(call.ended_us - call.sent_us, allowed_wait_us + 8 * s.delay_us + 300 * kMs);
+    }
+  });
+}
+
 // A network fault with the dimensions of tests/health/faults. It leaves one route to the app intact.
 struct DrawnFault {
   explicit DrawnFault(Dice& dice)
