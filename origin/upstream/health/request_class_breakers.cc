@@ -107,6 +107,11 @@ void RequestClassBreakers::record(const RequestClass& request, Destination desti
   if (attempt.outcome == Outcome::kCancelled || (attempt.outcome == Outcome::kServed && !has_failures()))
     return;
   const MutexLock lock(mutex_);
+  if (attempt.outcome == Outcome::kServed && !request.is_read() && attempt.waited_ms >= kOverdueWriteMs) {
+    // The write was slow and no failure.
+    for (Breaker& each : breakers_)
+      each.score -= each.destination == destination && each.covers(request) ? kFailurePoints : 0;
+  }
   if (attempt.outcome == Outcome::kServed)
     record_success(request, destination, now_ms);
   else

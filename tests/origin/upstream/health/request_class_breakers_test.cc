@@ -141,14 +141,16 @@ TEST(RequestClassBreakers, ClientsThatGiveUpCountUnlessTheClassIsUsuallySlow) {
 }
 
 TEST(RequestClassBreakers, SlowWritesThatSucceedStayAtTheirDestination) {
-  RequestClassBreakers breakers;
-  std::int64_t now_ms = 0;
-  for (char slug = 'g'; slug <= 'z'; ++slug, now_ms += 8000) {
-    const RequestClass request("POST", false, std::string("/chat/") + slug);
-    ASSERT_TRUE(breakers.try_admit(request, 0, now_ms)) << slug;
-    breakers.record(request, 0, {ClassOutcome::kCancelled, 5000}, now_ms + 5000);
-    ASSERT_TRUE(breakers.try_admit(request, 0, now_ms + 6000)) << slug;
-    breakers.record(request, 0, {ClassOutcome::kServed, 7000}, now_ms + 7000);
+  for (const std::string folder : {"/chat/", "/"}) {
+    RequestClassBreakers breakers;
+    std::int64_t now_ms = 0;
+    for (char slug = 'g'; slug <= 'z'; ++slug, now_ms += 8000) {
+      const RequestClass request("POST", false, folder + slug);
+      ASSERT_TRUE(breakers.try_admit(request, 0, now_ms)) << slug;
+      breakers.record(request, 0, {ClassOutcome::kCancelled, 5000}, now_ms + 5000);
+      ASSERT_TRUE(breakers.try_admit(request, 0, now_ms + 6000)) << slug;
+      breakers.record(request, 0, {ClassOutcome::kServed, 7000}, now_ms + 7000);
+    }
   }
 }
 
