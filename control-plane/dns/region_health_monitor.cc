@@ -7,6 +7,7 @@
 #include "config/fleet/origin_addresses.h"
 #include "control-plane/dns/control_heartbeat.h"
 #include "control-plane/dns/saved_state.h"
+#include "control-plane/health/report_index.h"
 #include "control-plane/observer/health_probe_settings.h"
 #include "control-plane/observer/node_observer_reports.h"
 #include "lib/wire/fault_summary.h"
@@ -45,6 +46,22 @@ std::vector<probe::ObservedEdge> region_probe_targets(const config::FleetConfig&
     }
   }
   return targets;
+}
+
+// Adds the regions that no other observer reaches from outside. They stay until an observer reaches them.
+void update_unreached_regions(std::span<const control::ObserverReport> others,
+                              std::set<std::string>& regions) {
+  const control::ReportIndex index(others);
+  for (const auto& [region, results] : index.observations_by_region()) {
+    const bool has_outside = !std::ranges::all_of(results, &control::ProbeResultWithObserver::is_inside);
+    const bool is_reached = std::ranges::any_of(results, [has_outside](const auto& each) {
+      return each.observation->state != wire::RegionHealthState::kDead && each.is_inside() != has_outside;
+    });
+    if (is_reached)
+      regions.erase(std::string(region));
+    else if (has_outside)
+      regions.emplace(region);
+  }
 }
 
 }  // namespace
@@ -198,8 +215,9 @@ void RegionHealthMonitor::count_health_votes() {
   const std::int64_t now_ms = deps_.loop.clock().mono_ms();
   const bool is_leader_reachable = deps_.is_leader_reachable();
   if (has_control_) persist_ever_reachable_regions();
-  observer_->set_expected_regions(expected_);
+  observer_->set_expected_regions(expected_, unreached_by_all_);
   const std::vector<control::ObserverReport> observer_reports = collect_reports();
+  update_unreached_regions(std::span(observer_reports).subspan(1), unreached_by_all_);
   own_.count_votes(observer_reports, regions_, now_ms);
   observer_->withhold_from_neighbours(own_.refuted_regions());
   accept_leader_verdicts();

@@ -97,6 +97,8 @@ class RegionHealthMonitor {
   // Regions expected to respond to this node's probes. With a control plane, these are the regions that have
   // ever responded; otherwise all regions that have addresses.
   std::set<std::string> expected_;
+  // No firewall against this node is needed to explain why these regions do not answer it.
+  std::set<std::string> unreached_by_all_;
   health::StartupHealthCheck startup_;
   bool has_started_ = false;
   bool is_isolated_ = false;  // if so, the silence of a region at startup proves nothing

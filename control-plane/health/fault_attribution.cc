@@ -22,12 +22,8 @@ bool reports_directly(const ObserverReport* observer) { return observer->is_edge
 bool has_probably_exited(const ProbeResultWithObserver& failure, const ReportIndex& reports) {
   const wire::HealthObservation& seen = *failure.observation;
   constexpr std::int64_t kMaxPauseMs = 1300;
-  // The reports in answers to probes have no error texts.
-  const auto is_refused = [](const auto& each) {
-    return each.observation->why.ends_with("Connection refused");
-  };
   return seen.state == wire::RegionHealthState::kDead && !failure.is_inside() &&
-         std::ranges::any_of(reports.observations_of(seen.region), is_refused) &&
+         reports.refuses_connections(seen.region) &&
          std::ranges::none_of(reports.observers_in(seen.region), [](const ObserverReport* each) {
            return each->is_edge && each->age_ms <= kMaxPauseMs;
          });
@@ -77,8 +73,10 @@ Blame FaultAttribution::attribute(const ProbeResultWithObserver& failure, ProbeS
   if (are_served(clients)) return Blame::kRefuted;
   // When a link loses packets, the defence may be overdue for the same reason.
   if (failure.report->is_late) return Blame::kUnknown;
-  // The network is not the cause if the next address answers.
-  if (is_path_steady) return Blame::kTarget;
+  // The network is not the cause if the next address answers, unless it is known to lose packets.
+  if (is_path_steady && (!clients_.do_most_suffer(failure.report->region, {scope.family}) ||
+                         clients_.is_edge_silent(failure.observation->region, scope)))
+    return Blame::kTarget;
   if (clients == PathState::kUnknown && !has_probably_exited(failure, reports_)) {
     clients = clients_.last_known(failure.observation->region, scope);
     if (are_served(clients)) return Blame::kUnknown;
@@ -147,7 +145,8 @@ Blame FaultAttribution::compare_networks(const ProbeResultWithObserver& failure,
       }))
     return Blame::kUnknown;
   // An isolated observer would find any region dead, whatever the region's real fault.
-  const bool overstates = own == Connectivity::kIsolated && is_dead;
+  const bool overstates = own == Connectivity::kIsolated &&
+                          (is_dead || clients_.at(observer.region, {scope.family}) == PathState::kFailing);
   if ((defence.confirms || defence.connectivity == Connectivity::kClientsLosePackets) &&
       (is_credible || !overstates))
     return Blame::kTarget;

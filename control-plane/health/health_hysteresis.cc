@@ -31,15 +31,27 @@ bool is_worse_anywhere(const From& from, const To& to) {
 
 }  // namespace
 
+bool HealthHysteresis::are_all_down() const {
+  return regions_.size() > 1 && std::ranges::none_of(regions_, [](const auto& each) {
+           return each.second.state == wire::RegionHealthState::kUp;
+         });
+}
+
+// While all regions are down, clients use their nearest. The first to return would get all of them, so
+// regions that recover together return together.
+bool HealthHysteresis::awaits_other_recoveries(const Region& region, std::int64_t now_ms) const {
+  return are_all_down() && now_ms - region.pending_since_ms < 2 * settle_ms_ &&
+         std::ranges::any_of(regions_, [&](const auto& each) {
+           return !each.second.pending_change.empty() && now_ms - each.second.pending_since_ms < settle_ms_;
+         });
+}
+
 std::int64_t HealthHysteresis::required_hold_time_ms(const wire::RegionHealthVerdict& in_force,
                                                      const VoteTally& count) const {
   if (count.state > in_force.state) return count.is_conclusive ? 0 : settle_ms_;
   const bool is_better = is_worse_anywhere(count, in_force);
   // Damping keeps clients at other regions, so it is of no use while all are down.
-  const bool is_needed = count.state == wire::RegionHealthState::kUp && regions_.size() > 1 &&
-                         std::ranges::none_of(regions_, [](const auto& each) {
-                           return each.second.state == wire::RegionHealthState::kUp;
-                         });
+  const bool is_needed = count.state == wire::RegionHealthState::kUp && are_all_down();
   if (!is_better || in_force.relapses == 0 || is_needed) return settle_ms_;
   return std::max(settle_ms_, Backoff(kFirstHoldMs, kMaxHoldMs).delay_ms(in_force.relapses - 1));
 }
@@ -103,6 +115,7 @@ std::optional<wire::RegionHealthVerdict> HealthHysteresis::verdict_if_region_sta
   if (known.is_intermittent && now.state == wire::RegionHealthState::kIll && count.state <= now.state &&
       now_ms - known.pending_since_ms < FaultHysteresis::kIntermittentHoldFactor * settle_ms_)
     return std::nullopt;
+  if (count.state < now.state && awaits_other_recoveries(known, now_ms)) return std::nullopt;
   if (count.state > now.state && !known.doubt.is_over()) return std::nullopt;
   wire::RegionHealthVerdict verdict{region, count.state, count.unreachable_from, now.relapses, count.votes};
   if (known.has_improved && is_worse_anywhere(now, count)) {

@@ -79,6 +79,8 @@ class HealthHysteresis {
   std::optional<wire::RegionHealthVerdict> verdict_if_region_state_changed(
       const std::string& region, const wire::RegionHealthVerdict* in_force, std::int64_t age_ms,
       const VoteTally& count, std::int64_t now_ms);
+  bool are_all_down() const;
+  bool awaits_other_recoveries(const Region& region, std::int64_t now_ms) const;
   std::int64_t required_hold_time_ms(const wire::RegionHealthVerdict& in_force, const VoteTally& count) const;
 
   std::int64_t settle_ms_;

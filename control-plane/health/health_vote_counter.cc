@@ -104,6 +104,12 @@ void HealthVoteCounter::attribute_failures(std::vector<Ballot>& ballots, ProbeSc
   // A refuted failure is no evidence of service, so it outvotes no failure that stands.
   const bool is_accused = std::ranges::any_of(
       ballots, [](const Ballot& each) { return each.severity > 0 && each.blame == Blame::kTarget; });
+  // Nor does a success between lost probes bring back a dead region.
+  for (Ballot& each : ballots) {
+    if (is_accused && !each.is_failure() && dead_.contains(each.source.observation->region) &&
+        path_state(*each.source.observation, scope) != wire::PathState::kSteady)
+      each.is_weak = true;
+  }
   std::erase_if(ballots, [&](const Ballot& each) {
     return each.severity > 0 && each.blame > (is_accused ? Blame::kPath : Blame::kRefuted);
   });
@@ -157,6 +163,10 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
   std::vector<Ballot> divided;
   for (auto& [location, cast] : by_location) {
     prefer_ballots(cast, [](const Ballot& each) { return each.is_site_error; });
+    // Probes can pass between lost packets, so a failure that the clients confirm prevails.
+    if (clients_.at(cast.front().source.observation->region, scope, !scope.address.empty()) ==
+        wire::PathState::kLossy)
+      prefer_ballots(cast, [](const Ballot& each) { return each.is_failure(); });
     // The observers of a location share the path, so if one is served, the others have faults of their own.
     const auto served = std::ranges::find_if_not(cast, &Ballot::is_failure);
     if (served != cast.end() && std::ranges::any_of(cast, &Ballot::is_failure))
@@ -203,15 +213,9 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
 VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) const {
   VoteTally count = count_ballots(region);
   if (count.finds_failure()) return count;
-  const bool keeps_verdict = count.is_inconclusive || count.is_from_inside || !count.addresses ||
-                             !count.addresses->undecided.empty();
-  if (keeps_verdict && is_last_resort(region)) {
+  if (count.doubt.empty()) count.doubt = find_lack_of_evidence(region);
+  if ((count.is_inconclusive || count.is_from_inside) && is_last_resort(region))
     count.is_inconclusive = count.is_from_inside = false;
-    if (!count.addresses) count.addresses.emplace();
-    std::erase_if(count.addresses->undecided, [&](const std::string& address) {
-      return !clients_.is_edge_silent(region, Target{"", address}.scope());
-    });
-  }
   if (count.doubt.empty()) count.doubt = find_doubt_in_clients(region);
   return count;
 }
@@ -259,6 +263,23 @@ VoteTally HealthVoteCounter::count_ballots(std::string_view region) const {
   }
   if (count.state != RegionHealthState::kDead) tally_votes_on_addresses(region, count);
   return count;
+}
+
+// A region that is not accused is still in doubt if neither clients nor probes show that it serves.
+std::string HealthVoteCounter::find_lack_of_evidence(std::string_view region) const {
+  const auto proves_service = [](const ProbeResultWithObserver& each) {
+    return !each.is_inside() && each.observation->state == RegionHealthState::kUp;
+  };
+  const wire::PathState clients = clients_.at(region, {});
+  if (are_served(clients) || std::ranges::any_of(observations_of(region), proves_service)) return {};
+  for (const auto& [location, observers] : reports_.observers_by_region()) {
+    if (location != region && observers.front()->connectivity)
+      return observers.front()->observer + ": no probe from outside the region succeeds";
+  }
+  if (clients == wire::PathState::kFailing && !dead_.empty())
+    return reports_.observers_in(region).front()->observer +
+           ": clients have stopped arriving, and no other region can probe";
+  return {};
 }
 
 std::string HealthVoteCounter::find_doubt_in_clients(std::string_view region) const {

@@ -83,6 +83,7 @@ class HealthVoteCounter {
   static bool prefer_outside_ballots(std::vector<Ballot>& ballots);
   VoteClarity clarity_of_failure(const Ballot& decision, bool is_only_vote, ProbeScope scope) const;
   void attribute_failures(std::vector<Ballot>& ballots, ProbeScope scope, Outcome& to) const;
+  std::string find_lack_of_evidence(std::string_view region) const;
   std::string find_doubt_in_clients(std::string_view region) const;
   void tally_votes_on_addresses(std::string_view region, VoteTally& count) const;
   std::vector<Ballot> ballots_on_address(std::span<const ProbeResultWithObserver> voters,

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "control-plane/health/health_vote_counter.h"
+#include "lib/health/fault_reasons.h"
 
 namespace meridian::control {
 namespace {
@@ -30,6 +31,23 @@ void merge_faults(const wire::RegionHealthVerdict& own, bool is_leader_reachable
   if (!is_leader_reachable) verdict.faults.clear();
   verdict.faults.insert(verdict.faults.end(), own.faults.begin(), own.faults.end());
   sort_and_dedup_faults(verdict.faults);
+}
+
+// Returns true if this node's paths to all regions are impaired, so that it may hear only the accusers of
+// one.
+bool may_miss_reports(const ObserverReport& self, const std::string& region) {
+  return std::ranges::any_of(self.observations, [&](const auto& each) { return each.region != region; }) &&
+         std::ranges::none_of(self.observations, [](const wire::HealthObservation& each) {
+           return path_state(each, {}) == wire::PathState::kSteady ||
+                  (each.state != RegionHealthState::kUp && !health::is_delay_reason(each.why));
+         });
+}
+
+void delay_failures(VoteTally& count) {
+  count.clarity = std::min(count.clarity, VoteClarity::kFailsUnheard);
+  if (!count.addresses) return;
+  for (auto& [target, clarity] : count.addresses->clarity)
+    clarity = std::min(clarity, VoteClarity::kFailsUnheard);
 }
 
 }  // namespace
@@ -164,7 +182,9 @@ bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> observer_r
   }
   const HealthVoteCounter poll(observer_reports, std::move(dead));
   for (const std::string& region : names) {
-    const VoteTally count = tally(poll, region);
+    VoteTally count = tally(poll, region);
+    if (!observer_reports.empty() && may_miss_reports(observer_reports.front(), region))
+      delay_failures(count);
     const auto known = known_.find(region);
     const bool is_known = known != known_.end();
     const bool has_votes = is_known && update_and_check_votes(tallies_[region], count, now_ms, known->second);

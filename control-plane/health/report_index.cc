@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "lib/health/fault_reasons.h"
+
 namespace meridian::control {
 
 using wire::Connectivity;
@@ -38,10 +40,29 @@ bool is_isolated(const ObserverReport& observer) {
 
 ReportIndex::ReportIndex(std::span<const ObserverReport> reports) {
   for (const ObserverReport& report : reports) {
-    (report.is_late ? late_observers_ : observers_by_region_[report.region]).push_back(&report);
     for (const wire::HealthObservation& each : report.observations)
       observations_by_target_[each.region].push_back({&report, &each});
   }
+  for (const ObserverReport& report : reports) {
+    const bool is_missing = report.is_late && !(report.is_edge && is_behind_slow_paths(report.region));
+    (is_missing ? late_observers_ : observers_by_region_[report.region]).push_back(&report);
+  }
+}
+
+bool ReportIndex::refuses_connections(std::string_view region) const {
+  // The reports in answers to probes have no error texts, so one observer suffices.
+  return std::ranges::any_of(observations_of(region), [](const ProbeResultWithObserver& each) {
+    return each.observation->why.ends_with("Connection refused");
+  });
+}
+
+// The fault that delays all probes of a region also delays its reports, so their lateness says nothing more.
+bool ReportIndex::is_behind_slow_paths(std::string_view region) const {
+  const auto is_delayed = [](const auto& each) { return health::is_delay_reason(each.observation->why); };
+  return std::ranges::any_of(observations_of(region), is_delayed) && !refuses_connections(region) &&
+         std::ranges::all_of(observations_of(region), [](const ProbeResultWithObserver& each) {
+           return each.observation->state != wire::RegionHealthState::kUp;
+         });
 }
 
 const std::vector<ProbeResultWithObserver>& ReportIndex::observations_of(std::string_view region) const {

@@ -35,8 +35,11 @@ class ReportIndex {
   // These two leave out the observers whose reports are late.
   const Observers& observers_in(std::string_view region) const;
   const std::map<std::string_view, Observers>& observers_by_region() const { return observers_by_region_; }
+  bool refuses_connections(std::string_view region) const;
 
  private:
+  bool is_behind_slow_paths(std::string_view region) const;
+
   std::map<std::string_view, std::vector<ProbeResultWithObserver>> observations_by_target_;
   std::map<std::string_view, Observers> observers_by_region_;
   Observers late_observers_;

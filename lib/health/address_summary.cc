@@ -241,7 +241,10 @@ std::optional<wire::HealthObservation> summarize_region_probes(
   std::ranges::stable_sort(*seen.faults, {}, &wire::AddressFault::port);
   for (const wire::AddressFault& fault : site_faults) {
     const auto host = hosts.find(fault.address);
-    if (host != hosts.end() && host->second.state == seen.state) seen.faults->push_back(fault);
+    // Clients may refute the failure of a slow address, but not that of a site at it.
+    if (host != hosts.end() && (host->second.state == seen.state ||
+                                (!fault.site.empty() && host->second.state == RegionHealthState::kIll)))
+      seen.faults->push_back(fault);
   }
   return seen;
 }

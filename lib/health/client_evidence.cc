@@ -31,6 +31,7 @@ std::uint64_t count_connections(const ClientTraffic& totals, std::size_t family)
 void ClientEvidence::record(const ClientTraffic& totals, bool is_incident) {
   const bool is_busy = !window_.empty() && totals.requests > window_.back().requests;
   busy_seconds_ = static_cast<std::uint16_t>(busy_seconds_ << 1 | (is_busy ? 1 : 0));
+  age_seconds_ = std::min(age_seconds_ + 1, kMaxRatingSeconds);
   const ClientTraffic& last = window_.empty() ? totals : window_.back();
   const std::uint64_t failed = totals.failed_requests - last.failed_requests;
   const bool has_succeeded = totals.requests - last.requests > failed;
@@ -48,7 +49,9 @@ void ClientEvidence::record(const ClientTraffic& totals, bool is_incident) {
     // Clients that often pause have not vanished when they pause again.
     const int busy = std::popcount(busy_seconds_);
     const int span = 16 - std::countl_zero(busy_seconds_) - std::countr_zero(busy_seconds_);
-    was_busy_ = busy >= kMinBusySeconds && 5 * busy >= 4 * span && (busy_seconds_ & 0x3f) != 0;
+    const bool is_busy_since_start = 16 - std::countl_zero(busy_seconds_) >= age_seconds_ - 2;
+    was_busy_ = (busy >= kMinBusySeconds || is_busy_since_start) && 5 * busy >= 4 * span &&
+                (busy_seconds_ & 0x3f) != 0;
     window_.clear();
   }
   window_.push_back(totals);

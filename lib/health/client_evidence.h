@@ -77,6 +77,7 @@ class ClientEvidence {
   std::deque<ClientTraffic> window_;  // totals of the last seconds, none from before the incident
   wire::ByFamily<Family> families_ = {};
   std::uint16_t busy_seconds_ = 0;  // one bit for each second with requests, the newest in the lowest bit
+  int age_seconds_ = 0;
   bool was_busy_ = false;
   int failed_fetch_seconds_ = 0;  // since the first failure that no answer has followed
   int failing_seconds_ = 0;       // with failed requests, since the last success

@@ -14,11 +14,14 @@ namespace meridian::health {
 class PathHistory {
  public:
   void record_answer(std::int64_t latency_ms) {
-    if (!min_latency_ms_) clear_attempts();  // the target may not have started until now
+    if (!min_latency_ms_ && !has_timed_out_) clear_attempts();  // the target may not have started until now
     record(false);
     min_latency_ms_ = std::min(latency_ms, min_latency_ms_.value_or(latency_ms));
   }
-  void record_loss() { record(true); }
+  void record_loss(bool is_timeout = false) {
+    has_timed_out_ = has_timed_out_ || is_timeout;
+    record(true);
+  }
   // Forgets the attempts, but not the lowest latency.
   void clear_attempts() { lost_ = 0, attempts_ = 0; }
 
@@ -48,6 +51,7 @@ class PathHistory {
 
   std::uint32_t lost_ = 0;  // one bit per attempt, with the newest in the lowest bit
   int attempts_ = 0;
+  bool has_timed_out_ = false;
   std::optional<std::int64_t> min_latency_ms_;
 };
 

@@ -29,15 +29,15 @@ std::string ProbeState::describe_failure(const ProbeResult& probe) const {
 void ProbeState::record_probe(const ProbeResult& probe) {
   std::string failure = describe_failure(probe);
   const bool is_good = failure.empty();
+  const bool is_timeout = !is_good && probe.latency_ms >= rules_.timeout_ms * 9 / 10;
   has_probed_ = true;
   if (is_good || probe.status >= 500 || probe.has_reached_edge)
     path_.record_answer(probe.latency_ms);
   else
-    path_.record_loss();
+    path_.record_loss(is_timeout);
   failed_ = (failed_ << 1) | (is_good ? 0 : 1);
   failure_history_ = (failure_history_ << 1) | (is_good ? 0 : 1);
-  timeout_history_ =
-      (timeout_history_ << 1) | (!is_good && probe.latency_ms >= rules_.timeout_ms * 9 / 10 ? 1 : 0);
+  timeout_history_ = (timeout_history_ << 1) | (is_timeout ? 1 : 0);
   silent_ = (silent_ << 1) | (probe.status == 0 ? 1 : 0);
   if (!is_good) failure_reason_ = std::move(failure);
   update_latency_baseline(probe, is_good);
@@ -54,8 +54,9 @@ void ProbeState::update_latency_baseline(const ProbeResult& probe, bool is_good)
   if (is_good) {
     // Lower the baseline latency immediately, but raise it only slowly. Otherwise it would follow a gradual
     // slowdown, which would then go undetected.
-    const bool is_quicker = !baseline_ms_ || probe.latency_ms < *baseline_ms_;
-    baseline_ms_ = is_quicker ? probe.latency_ms : *baseline_ms_ + (probe.latency_ms - *baseline_ms_) / 32;
+    // A delay may be older than this observer, so the first baseline is limited.
+    const std::int64_t old_ms = baseline_ms_.value_or(rules_.timeout_ms * 3 / 5);
+    baseline_ms_ = std::min(probe.latency_ms, old_ms + (probe.latency_ms - old_ms) / 32);
     has_ever_succeeded_ = true;
   }
   if (is_good || probe.status == 0 || probe.status >= 500) {

@@ -12,6 +12,10 @@ std::vector<wire::HealthObservation> UnreachedRegionReportFilter::observations_t
   };
   const bool reaches_any = std::any_of(reached.begin(), reached.end(), answers);
   for (const wire::HealthObservation& own : unreached) {
+    if (confirmed_.contains(own.region)) {
+      reached.push_back(own);
+      continue;
+    }
     const bool is_disputed = std::any_of(neighbours.begin(), neighbours.end(), [&](const auto& each) {
       return each.region == own.region && each.state < own.state;
     });

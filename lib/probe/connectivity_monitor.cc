@@ -99,7 +99,10 @@ bool is_proven(const health::PathHistory& path) {
   return path.attempts() >= kMinCleanConnects * (1 + path.losses());
 }
 bool is_lost(const OriginReachabilityCheck::Origin* origin) {
-  return origin->path.losses() > 0 && !is_proven(origin->path);
+  // Ordinary packet loss proves nothing either way.
+  const health::PathHistory& path = origin->path;
+  return path.losses() > 0 && !is_proven(path) &&
+         (path.attempts() < 2 * kMinCleanConnects || path.losses() > 3);
 }
 
 // Returns true if the only other region also has the origins. It may then be the one that refuses

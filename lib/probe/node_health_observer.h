@@ -50,8 +50,8 @@ class GossipingHealthObserver {
   void close_gossip_socket() { gossip_.reset(); }
 
   // Sets the regions that are expected to respond; see health::UnreachedRegionReportFilter.
-  void set_expected_regions(std::set<std::string> regions) {
-    unreached_.set_expected_regions(std::move(regions));
+  void set_expected_regions(std::set<std::string> regions, std::set<std::string> confirmed = {}) {
+    unreached_.set_expected_regions(std::move(regions), std::move(confirmed));
   }
   // Sets the regions on which neighbours get no failed observation, because they may lack the evidence
   // against it.

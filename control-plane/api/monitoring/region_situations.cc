@@ -27,6 +27,11 @@ std::vector<RegionSituation> RegionSituations::collect(const ClusterState& state
     region.is_voted_ill = health.count.state == wire::RegionHealthState::kIll;
     region.lacks_edges = health.is_judged && !health.has_joined;
     region.doubt = health.count.doubt;
+    // Votes that come and go may never become a verdict.
+    for (const wire::RegionHealthVote& vote : health.count.votes) {
+      if (region.is_up && vote.state == wire::RegionHealthState::kDead && vote.state == health.count.state)
+        region.doubt = vote.why;
+    }
     region.client_ports = health.client_ports;
     region.rate = sum == totals.end() ? 0 : sum->second.requests_per_s;
   }
