@@ -17,6 +17,14 @@ PeerEdgeStatus status_as_optional_relay(const FetchContext& scope, std::uint16_t
   return status;
 }
 
+// A stream would save its handshakes once, and then depend on one more edge for hours.
+bool is_stream_request(const OriginRequest& request, const upstream::UpstreamRequest& direct) {
+  return direct.upgrade ||
+         (direct.has_body && !direct.body_length && !request.client().may_buffer_upload()) ||
+         direct.web_rpc != upstream::WebRpc::kNone ||
+         request.head().fields.value(http::FieldId::kAccept).starts_with("text/event-stream");
+}
+
 std::int64_t last_response_of_group_ms(upstream::SharedUpstreamGroup& group) {
   std::int64_t last_ms = INT64_MIN;
   for (std::size_t i = 0; i < group.target_count(); ++i)
@@ -38,12 +46,8 @@ std::optional<OptionalRelay> OptionalRelay::choose_for_speed(const FetchContext&
   const auto choice = preference.choice();
   if (!choice) return std::nullopt;
   const RegionRing* const region = table.find_other_region(choice->region);
-  // A stream would save its handshakes once, and then depend on one more edge for hours.
-  const bool is_stream = direct.upgrade ||
-                         (direct.has_body && !direct.body_length && !request.client().may_buffer_upload()) ||
-                         direct.web_rpc != upstream::WebRpc::kNone ||
-                         request.head().fields.value(http::FieldId::kAccept).starts_with("text/event-stream");
-  if (region == nullptr || is_stream || !table.may_carry_requests_for(*scope.site().origins))
+  if (region == nullptr || is_stream_request(request, direct) ||
+      !table.may_carry_requests_for(*scope.site().origins))
     return std::nullopt;
   const PeerRoute route = choose_relays_in(*region, request.make_route_query(), [&](std::uint16_t number) {
     PeerEdgeStatus status = status_as_optional_relay(scope, number, is_repeatable);
@@ -54,9 +58,12 @@ std::optional<OptionalRelay> OptionalRelay::choose_for_speed(const FetchContext&
   return OptionalRelay(scope, route.steps[0], false);
 }
 
-bool OptionalRelay::may_return_with_origin(const FetchContext& scope, const OriginRequest& request) {
+bool OptionalRelay::may_return_with_origin(const FetchContext& scope, const OriginRequest& request,
+                                           const upstream::UpstreamRequest& direct) {
   constexpr std::int64_t kMinSilenceMs = 10'000, kPingLagMs = 2000;
-  if (!request.may_use_optional_relay() || !request.may_relay_for_speed()) return false;
+  if (!request.may_use_optional_relay() || !request.may_relay_for_speed() ||
+      is_stream_request(request, direct))
+    return false;
   const PeerTable& table = scope.view->peers->peer_table();
   const auto choice = scope.site().origins->relay_preference().choice();
   const RegionRing* const region = choice ? table.find_other_region(choice->region) : nullptr;

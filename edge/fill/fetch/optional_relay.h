@@ -21,7 +21,8 @@ class OptionalRelay {
                                                        bool is_repeatable);
   // Returns true if the site's relays have fallen silent, and no origin has answered since. If this edge was
   // cut off, both routes return together.
-  static bool may_return_with_origin(const FetchContext& scope, const OriginRequest& request);
+  static bool may_return_with_origin(const FetchContext& scope, const OriginRequest& request,
+                                     const upstream::UpstreamRequest& direct);
   // Returns a relay in each of the two nearest regions, for a request whose usual route fails.
   static std::vector<OptionalRelay> list_alternatives(const FetchContext& scope, const OriginRequest& request,
                                                       bool may_be_unproven);

@@ -63,14 +63,18 @@ ReroutingFetch::ReroutingFetch(const FetchContext& scope, OriginRequest& request
   if (try_start_optional_relay_fetch(direct)) return;
   // Otherwise all clients that have waited for the end of a partition would bypass the relay's cache at once.
   if (is_repeatable_ && reachability_.current_path_fault() == NetworkPathFault::kNone &&
-      OptionalRelay::may_return_with_origin(scope, request)) {
+      OptionalRelay::may_return_with_origin(scope, request, direct)) {
     direct_ = std::make_unique<UnstartedFetch>();
     relay_return_deadline_ms_ = now_ms() + kRelayReturnMs;
     stall_timer_.arm(kRelayPollMs);
     return;
   }
+  start_on_working_path(direct);
+}
+
+void ReroutingFetch::start_on_working_path(const upstream::UpstreamRequest& direct) {
   // A lossy path still delivers, which is safer for a request that cannot be repeated.
-  if (is_repeatable_ && scope.site().origins->are_all_paths_lossy() && try_start_relay_fetch()) return;
+  if (is_repeatable_ && scope_.site().origins->are_all_paths_lossy() && try_start_relay_fetch()) return;
   // Connect to the origin directly if it is considered reachable. Also do so if this edge is relaying for
   // another edge: PeerRequestService has then already checked that the origin is reachable.
   if (request_.is_relayed() || reachability_.should_bypass_relays(is_repeatable_, now_ms())) {
@@ -113,12 +117,12 @@ bool ReroutingFetch::try_start_optional_relay_fetch(const upstream::UpstreamRequ
 void ReroutingFetch::poll_relay_return() {
   http::RequestHead head;
   const upstream::UpstreamRequest direct = request_.build_origin_request(head, conditions_);
-  if (try_start_optional_relay_fetch(direct))
-    direct_.reset();
-  else if (now_ms() >= relay_return_deadline_ms_)
-    start_direct_fetch(direct);
-  else
-    return stall_timer_.arm(kRelayPollMs);
+  if (!try_start_optional_relay_fetch(direct)) {
+    if (now_ms() < relay_return_deadline_ms_ && reachability_.current_path_fault() == NetworkPathFault::kNone)
+      return stall_timer_.arm(kRelayPollMs);
+    start_on_working_path(direct);
+  }
+  if (relay_) direct_.reset();
   relay_return_deadline_ms_.reset();
 }
 
