@@ -34,12 +34,14 @@ bool RequestClassBreakers::Breaker::diverts(const RequestClass& request) const {
   return is_open() && (urls.back() != 0 || std::ranges::count(urls, request.url_hash()) > 0);
 }
 
-void RequestClassBreakers::Breaker::add_failure(const RequestClass& request, std::int64_t now_ms) {
+void RequestClassBreakers::Breaker::add_failure(const RequestClass& request, bool is_overdue,
+                                                std::int64_t now_ms) {
   if (urls.back() == 0 && std::ranges::count(urls, request.url_hash()) == 0)
     *std::ranges::find(urls, std::uint64_t{0}) = request.url_hash();
   // A failed trial costs a client its response only if the class works elsewhere.
   const bool was_costly = std::exchange(is_in_trial, false) && served_elsewhere_ms >= last_failure_ms;
   last_failure_ms = now_ms;
+  overdue_writes += is_overdue ? 1 : 0;
   successes = 0;
   score = std::min(score + kFailurePoints, kMaxScore);
   if (!is_open() && (score < kOpeningScore || now_ms < earliest_opening_ms)) return;
@@ -93,12 +95,13 @@ RequestClassBreakers::Breaker* RequestClassBreakers::find(const RequestClass& re
 
 void RequestClassBreakers::record(const RequestClass& request, Destination destination, Attempt attempt,
                                   std::int64_t now_ms) {
+  const bool is_write = !request.is_read();
+  const bool is_overdue =
+      is_write && attempt.outcome != Outcome::kFailed && attempt.waited_ms >= kOverdueWriteMs;
   if (attempt.waited_ms >= kLongWaitMs) {
     // Every overdue write counts as a failure at first, so its success must excuse the sibling paths too.
-    const bool is_write = !request.is_read();
     if (attempt.outcome == Outcome::kServed) {
-      slow_classes_.add(request.name(is_write && attempt.waited_ms >= kOverdueWriteMs ? 1 : 0),
-                        now_ms + kClassMemoryMs);
+      slow_classes_.add(request.name(is_overdue ? 1 : 0), now_ms + kClassMemoryMs);
     } else if (!slow_classes_.contains(request.name(0), now_ms) &&
                !(is_write && slow_classes_.contains(request.name(1), now_ms))) {
       attempt.outcome = Outcome::kFailed;
@@ -107,23 +110,22 @@ void RequestClassBreakers::record(const RequestClass& request, Destination desti
   if (attempt.outcome == Outcome::kCancelled || (attempt.outcome == Outcome::kServed && !has_failures()))
     return;
   const MutexLock lock(mutex_);
-  if (attempt.outcome == Outcome::kServed && !request.is_read() && attempt.waited_ms >= kOverdueWriteMs) {
-    // The write was slow and no failure.
-    for (Breaker& each : breakers_)
-      each.score -= each.destination == destination && each.covers(request) ? kFailurePoints : 0;
-  }
   if (attempt.outcome == Outcome::kServed)
-    record_success(request, destination, now_ms);
+    record_success(request, destination, is_overdue, now_ms);
   else
-    record_failure(request, destination, now_ms);
+    record_failure(request, destination, is_overdue, now_ms);
   erase_unused(now_ms);
 }
 
 void RequestClassBreakers::record_success(const RequestClass& request, Destination destination,
-                                          std::int64_t now_ms) {
+                                          bool is_overdue, std::int64_t now_ms) {
   for (Breaker& each : breakers_) {
     if (!each.covers(request)) continue;
     if (each.destination == destination) {
+      if (is_overdue && each.overdue_writes > 0) {
+        --each.overdue_writes;
+        each.score -= kFailurePoints;
+      }
       --each.score;
       if (++each.successes >= kCleanRequests && !each.is_open() && now_ms - each.last_failure_ms >= kCleanMs)
         each.score = 0;
@@ -138,7 +140,7 @@ void RequestClassBreakers::record_success(const RequestClass& request, Destinati
 
 // A wider class counts only the first failure of each narrower one, so that one busy URL diverts no others.
 void RequestClassBreakers::record_failure(const RequestClass& request, Destination destination,
-                                          std::int64_t now_ms) {
+                                          bool is_overdue, std::int64_t now_ms) {
   erase_unused(now_ms);
   for (Breaker& each : breakers_) {
     if (each.destination != destination && each.covers(request)) each.successes_elsewhere = 0;
@@ -146,11 +148,11 @@ void RequestClassBreakers::record_failure(const RequestClass& request, Destinati
   bool counts = true;
   for (std::size_t level = 0; level < RequestClass::kLevels; ++level) {
     if (Breaker* const found = find(request, level, destination)) {
-      if (found->is_open()) return found->add_failure(request, now_ms);
-      if (std::exchange(counts, false)) found->add_failure(request, now_ms);
+      if (found->is_open()) return found->add_failure(request, is_overdue, now_ms);
+      if (std::exchange(counts, false)) found->add_failure(request, is_overdue, now_ms);
     } else if (counts) {
       breakers_.push_back({std::string(request.name(level)), level, destination, now_ms + min_span_ms_});
-      breakers_.back().add_failure(request, now_ms);
+      breakers_.back().add_failure(request, is_overdue, now_ms);
     }
   }
 }

@@ -66,18 +66,19 @@ class RequestClassBreakers {
     Destination served_by = 0;                             // valid while `successes_elsewhere` is positive
     // The first URLs that failed. One or two broken pages must not divert the others of their class.
     std::array<std::uint64_t, 3> urls = {};
+    int overdue_writes = 0;  // counted as failures, which a late success takes back
 
     bool is_open() const { return pause_ms > 0; }
     bool covers(const RequestClass& request) const { return name == request.name(level); }
     bool try_begin_trial(std::int64_t now_ms);
     bool diverts(const RequestClass& request) const;
-    void add_failure(const RequestClass& request, std::int64_t now_ms);
+    void add_failure(const RequestClass& request, bool is_overdue, std::int64_t now_ms);
   };
   Breaker* find(const RequestClass& request, std::size_t level, Destination destination) REQUIRES(mutex_);
-  void record_success(const RequestClass& request, Destination destination, std::int64_t now_ms)
-      REQUIRES(mutex_);
-  void record_failure(const RequestClass& request, Destination destination, std::int64_t now_ms)
-      REQUIRES(mutex_);
+  void record_success(const RequestClass& request, Destination destination, bool is_overdue,
+                      std::int64_t now_ms) REQUIRES(mutex_);
+  void record_failure(const RequestClass& request, Destination destination, bool is_overdue,
+                      std::int64_t now_ms) REQUIRES(mutex_);
   void erase_unused(std::int64_t now_ms) REQUIRES(mutex_);
 
   const std::int64_t min_span_ms_;

@@ -140,6 +140,16 @@ TEST(RequestClassBreakers, ClientsThatGiveUpCountUnlessTheClassIsUsuallySlow) {
   }
 }
 
+TEST(RequestClassBreakers, SlowWritesThatSucceedTakeBackNoErrors) {
+  RequestClassBreakers breakers;
+  const RequestClass request("POST", false, "/chat");
+  for (std::int64_t now_ms = 0; now_ms <= 10'000; now_ms += 1000) {
+    breakers.record(request, 0, {ClassOutcome::kServed, 7000}, now_ms);
+    breakers.record(request, 0, {ClassOutcome::kFailed}, now_ms);
+  }
+  EXPECT_FALSE(breakers.try_admit(request, 0, 10'000));
+}
+
 TEST(RequestClassBreakers, SlowWritesThatSucceedStayAtTheirDestination) {
   for (const std::string folder : {"/chat/", "/"}) {
     RequestClassBreakers breakers;
