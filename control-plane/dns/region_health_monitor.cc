@@ -48,19 +48,24 @@ std::vector<probe::ObservedEdge> region_probe_targets(const config::FleetConfig&
   return targets;
 }
 
-// Adds the regions that no other observer reaches from outside. They stay until an observer reaches them.
-void update_unreached_regions(std::span<const control::ObserverReport> others,
+// Adds the regions that edges find dead and nobody reaches from outside. Without such edges, any sign of life
+// removes a region, because a firewall may hide it from this node.
+void update_unreached_regions(std::span<const control::ObserverReport> reports,
                               std::set<std::string>& regions) {
-  const control::ReportIndex index(others);
+  const control::ReportIndex index(reports);
   for (const auto& [region, results] : index.observations_by_region()) {
-    const bool has_outside = !std::ranges::all_of(results, &control::ProbeResultWithObserver::is_inside);
-    const bool is_reached = std::ranges::any_of(results, [has_outside](const auto& each) {
-      return each.observation->state != wire::RegionHealthState::kDead && each.is_inside() != has_outside;
-    });
-    if (is_reached)
-      regions.erase(std::string(region));
-    else if (has_outside)
+    bool is_accused = false, is_reached = false;
+    bool is_alive = std::ranges::any_of(index.observers_in(region), &control::ObserverReport::is_edge);
+    for (const control::ProbeResultWithObserver& each : results) {
+      if (each.observation->state == wire::RegionHealthState::kDead)
+        is_accused = is_accused || each.report->is_edge;
+      else
+        (each.is_inside() ? is_alive : is_reached) = true;
+    }
+    if (is_accused && !is_reached)
       regions.emplace(region);
+    else if (is_reached || is_alive)
+      regions.erase(std::string(region));
   }
 }
 
@@ -217,7 +222,7 @@ void RegionHealthMonitor::count_health_votes() {
   if (has_control_) persist_ever_reachable_regions();
   observer_->set_expected_regions(expected_, unreached_by_all_);
   const std::vector<control::ObserverReport> observer_reports = collect_reports();
-  update_unreached_regions(std::span(observer_reports).subspan(1), unreached_by_all_);
+  update_unreached_regions(observer_reports, unreached_by_all_);
   own_.count_votes(observer_reports, regions_, now_ms);
   observer_->withhold_from_neighbours(own_.refuted_regions());
   accept_leader_verdicts();

@@ -133,6 +133,16 @@ std::vector<std::pair<std::string, std::uint16_t>> ClientExperience::failing_por
   return failing;
 }
 
+std::optional<std::set<std::string>> ClientExperience::reporting_addresses(std::string_view region) const {
+  std::set<std::string> addresses;
+  for (const ObserverReport* const each : reports_.observers_in(region)) {
+    if (!each->is_edge) continue;
+    if (each->client_addresses == wire::ByFamily<std::string>()) return std::nullopt;
+    addresses.insert(each->client_addresses.begin(), each->client_addresses.end());
+  }
+  return addresses;
+}
+
 std::vector<std::string> ClientExperience::impaired_addresses(std::string_view region) const {
   std::vector<std::string> addresses;
   for (const ObserverReport* const edge : reports_.observers_in(region)) {

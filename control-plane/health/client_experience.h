@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -38,6 +40,8 @@ class ClientExperience {
   bool is_edge_silent(std::string_view region, ProbeScope scope) const;
   // Returns the addresses and ports whose clients suffer, or have stopped arriving.
   std::vector<std::pair<std::string, std::uint16_t>> failing_ports(std::string_view region) const;
+  // Returns the addresses of the edges that report, or nullopt if one of them does not know its own.
+  std::optional<std::set<std::string>> reporting_addresses(std::string_view region) const;
   // Returns the addresses whose edges know that they do not serve well.
   std::vector<std::string> impaired_addresses(std::string_view region) const;
   // Returns true if an edge of the region reports, and has no sign of having lost the origins.

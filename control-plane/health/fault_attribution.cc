@@ -73,10 +73,8 @@ Blame FaultAttribution::attribute(const ProbeResultWithObserver& failure, ProbeS
   if (are_served(clients)) return Blame::kRefuted;
   // When a link loses packets, the defence may be overdue for the same reason.
   if (failure.report->is_late) return Blame::kUnknown;
-  // The network is not the cause if the next address answers, unless it is known to lose packets.
-  if (is_path_steady && (!clients_.do_most_suffer(failure.report->region, {scope.family}) ||
-                         clients_.is_edge_silent(failure.observation->region, scope)))
-    return Blame::kTarget;
+  // The network is not the cause if the next address answers.
+  if (is_path_steady) return Blame::kTarget;
   if (clients == PathState::kUnknown && !has_probably_exited(failure, reports_)) {
     clients = clients_.last_known(failure.observation->region, scope);
     if (are_served(clients)) return Blame::kUnknown;

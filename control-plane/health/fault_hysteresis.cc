@@ -52,8 +52,7 @@ std::vector<wire::AddressFault> FaultHysteresis::update_faults(
     const bool is_voted = std::any_of(faults.begin(), faults.end(), [&](const wire::AddressFault& each) {
       return each.address == fault.address && each.site == fault.site && each.state >= fault.state;
     });
-    const bool is_undecided =
-        !count || std::binary_search(count->undecided.begin(), count->undecided.end(), fault.address);
+    const bool is_undecided = !count || count->is_undecided(fault.address);
     // A wider fault hides that of a site, and may still have to wait.
     const bool is_superseded =
         count && std::ranges::any_of(count->faults, [&](const wire::AddressFault& each) {

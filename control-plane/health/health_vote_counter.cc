@@ -213,9 +213,11 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
 VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) const {
   VoteTally count = count_ballots(region);
   if (count.finds_failure()) return count;
-  if (count.doubt.empty()) count.doubt = find_lack_of_evidence(region);
-  if ((count.is_inconclusive || count.is_from_inside) && is_last_resort(region))
+  count.lack_of_evidence = find_lack_of_evidence(region);
+  if ((count.is_inconclusive || count.is_from_inside || !count.addresses) && is_last_resort(region)) {
     count.is_inconclusive = count.is_from_inside = false;
+    if (!count.addresses) count.addresses.emplace().only_decided = clients_.reporting_addresses(region);
+  }
   if (count.doubt.empty()) count.doubt = find_doubt_in_clients(region);
   return count;
 }

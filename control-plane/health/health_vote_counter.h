@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <span>
@@ -23,6 +24,11 @@ struct AddressVoteResult {
   std::vector<std::string> undecided;                  // addresses on which the votes decide nothing; sorted
   std::map<SiteAndAddress, VoteClarity> clarity = {};  // of those that some observer does not find working
   bool is_intermittent = false;  // true if probes of a faulty address pass and fail in turn
+  std::optional<std::set<std::string>> only_decided = {};  // if set, all other addresses are undecided
+
+  bool is_undecided(const std::string& address) const {
+    return only_decided ? !only_decided->contains(address) : std::ranges::binary_search(undecided, address);
+  }
 };
 
 // The tally of the health votes on one region.
@@ -47,6 +53,8 @@ struct VoteTally {
   std::string doubt = {};
   bool is_refuted = false;                    // true if the region's real clients refute a failed probe
   VoteClarity clarity = VoteClarity::kWorks;  // of `state`
+  // Says why neither probes nor clients show that the region serves; empty if they do.
+  std::string lack_of_evidence = {};
 
   bool finds_failure() const {
     return state != wire::RegionHealthState::kUp || (addresses && !addresses->faults.empty());

@@ -55,7 +55,8 @@ void ProbeState::update_latency_baseline(const ProbeResult& probe, bool is_good)
     // Lower the baseline latency immediately, but raise it only slowly. Otherwise it would follow a gradual
     // slowdown, which would then go undetected.
     // A delay may be older than this observer, so the first baseline is limited.
-    const std::int64_t old_ms = baseline_ms_.value_or(rules_.timeout_ms * 3 / 5);
+    const std::int64_t old_ms =
+        baseline_ms_.value_or(std::max<std::int64_t>(rules_.timeout_ms * 3 / 5, 1200));
     baseline_ms_ = std::min(probe.latency_ms, old_ms + (probe.latency_ms - old_ms) / 32);
     has_ever_succeeded_ = true;
   }

@@ -160,7 +160,10 @@ void SiteFaultCheck::on_reference_probe_response(const PeriodicProber::Response&
   if (!failure) return;
   const bool had_failed = reference_results_.count_recent_failures(1) > 0;
   const bool is_good = failure->empty() && !response.is_local;
-  reference_results_.add(is_good);
+  // The death of a reference says nothing about the site, so it ends no fault.
+  const auto is_faulty = [](const auto& each) { return each.second.comparison.is_faulty(); };
+  if (response.probe.status != 0 || std::ranges::none_of(suspects_, is_faulty))
+    reference_results_.add(is_good);
   if (is_good)
     reference_ms_ = response.total_ms;
   else

@@ -1,5 +1,7 @@
 #include "control-plane/api/monitoring/region_situations.h"
 
+#include <algorithm>
+
 #include "control-plane/steering/traffic_assignment.h"
 
 namespace meridian::control {
@@ -14,7 +16,9 @@ std::vector<RegionSituation> RegionSituations::collect(const ClusterState& state
     read_map(state);
   }
   std::vector<RegionSituation> all;
-  for (const RegionHealth& health : health_.health_by_region()) {
+  const std::vector<RegionHealth> regions = health_.health_by_region();
+  const bool has_several = std::ranges::count(regions, true, &RegionHealth::has_joined) > 1;
+  for (const RegionHealth& health : regions) {
     RegionSituation& region = all.emplace_back(planned_[health.name]);
     const VerdictRecord* const kept =
         health_.is_enabled() ? state.region_health_verdicts().find(health.name) : nullptr;
@@ -27,6 +31,7 @@ std::vector<RegionSituation> RegionSituations::collect(const ClusterState& state
     region.is_voted_ill = health.count.state == wire::RegionHealthState::kIll;
     region.lacks_edges = health.is_judged && !health.has_joined;
     region.doubt = health.count.doubt;
+    if (region.doubt.empty() && has_several && health.edges > 0) region.doubt = health.count.lack_of_evidence;
     // Votes that come and go may never become a verdict.
     for (const wire::RegionHealthVote& vote : health.count.votes) {
       if (region.is_up && vote.state == wire::RegionHealthState::kDead && vote.state == health.count.state)

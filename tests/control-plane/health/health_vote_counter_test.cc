@@ -35,6 +35,15 @@ TEST(Poll, ARegionHasOneVoiceHoweverManyEdgesItHas) {
   EXPECT_EQ(count.votes[0].why, "b-1: no answer: refused");
 }
 
+TEST(Poll, LastRegionGetsBackOnlyTheAddressesWhoseEdgesReport) {
+  std::vector<ObserverReport> reports = {edge("a-1", {{"b", kDead, ""}})};
+  reports[0].client_addresses = {"192.0.2.1", ""};
+  const AddressVoteResult votes =
+      HealthVoteCounter(reports, {"b"}).tally_votes_on_region("a").addresses.value_or(AddressVoteResult());
+  EXPECT_FALSE(votes.is_undecided("192.0.2.1"));
+  EXPECT_TRUE(votes.is_undecided("192.0.2.2"));
+}
+
 TEST(Poll, DownNeedsAMajorityOfTwo) {
   const auto votes = [](RegionHealthState b, RegionHealthState c, RegionHealthState d) {
     const std::vector<ObserverReport> witnesses = {edge("b-1", {{"a", b, ""}, {"c", kUp, ""}}),
