@@ -55,7 +55,8 @@ std::string describe_missing_evidence(const std::vector<ReportingEdge>& edges, b
   if (!any_edge([](const ReportingEdge& edge) { return edge.report->checks.has_value(); })) {
     if (!has_configuration) return "The fleet has no configuration yet, so no site is checked.";
     return any_edge([](const ReportingEdge& edge) { return edge.report->sent_ms > 0; })
-               ? "No edge runs outside checks: they are turned off, or there is no host to check."
+               ? "No edge runs outside checks: they are turned off, all edges are drained, or there is no "
+                 "host to check."
                : "The edges run a release that has no outside checks.";
   }
   const wire::OutsideCheckTotals sum = sum_outside_checks(edges);

@@ -30,7 +30,11 @@ bool RegionTrafficProblems::Episode::update_and_confirm(bool is_present, std::in
 bool RegionTrafficProblems::has_traffic_vanished(const RegionSituation& region, std::int64_t elapsed_ms,
                                                  History& history) const {
   constexpr double kUsualShareMs = 300'000;
-  if (!region.is_up || !region.is_serving || region.map_share <= history.usual_share / 2) {
+  // An operator may restart edges to repair the fault, which must not make the lack of traffic usual.
+  const bool is_reported =
+      history.rate.deviation() != nullptr ||
+      std::ranges::any_of(history.ports, [](const auto& each) { return each.second.is_reported; });
+  if (!region.is_up || (!region.is_serving && !is_reported) || region.map_share <= history.usual_share / 2) {
     history.rate.reset();
     history.ports.clear();
     history.usual_share = 0;
@@ -68,7 +72,10 @@ std::string RegionTrafficProblems::describe_abandoned_ports(const RegionSituatio
     const wire::PathState state = clients_at(region, port);
     const bool was_busy = known.record_and_check_busy(state == kSteady, last_ms_ / 1000);
     known.has_stopped = (known.has_stopped || (state == kFailing && was_busy)) && !is_served(region);
-    if (known.absence.update_and_confirm(known.has_stopped && std::ranges::any_of(all, is_served), last_ms_))
+    // Once the port is reported, a pause in the other regions does not end the problem.
+    known.is_reported = known.absence.update_and_confirm(
+        known.has_stopped && (known.is_reported || std::ranges::any_of(all, is_served)), last_ms_);
+    if (known.is_reported)
       ports += (ports.empty() ? "port " : ", port ") + std::to_string(port.port) +
                (port.family == 0 ? " by IPv4" : " by IPv6");
   }

@@ -46,7 +46,7 @@ class RegionTrafficProblems {
   struct PortHistory {
     std::deque<bool> was_steady;  // in each second since the port was first busy, with the newest in front
     std::int64_t recorded_s = 0;
-    bool has_stopped = false;
+    bool has_stopped = false, is_reported = false;
     Episode absence;
     bool record_and_check_busy(bool is_steady, std::int64_t now_s);
   };

@@ -36,6 +36,27 @@ TEST_F(RegionTrafficProblemsTest, VanishedTrafficIsReportedUntilItReturns) {
   EXPECT_EQ(problems_after(1), "");
 }
 
+TEST_F(RegionTrafficProblemsTest, RestartOfAnEdgeDoesNotEndTheProblem) {
+  us_.rate = 0;
+  problems_after(7);
+  us_.is_serving = false;
+  problems_after(10);
+  us_.is_serving = true;
+  EXPECT_EQ(problems_after(60), "traffic-vanished us;");
+}
+
+TEST_F(RegionTrafficProblemsTest, APortStaysReportedUntilItsClientsReturn) {
+  const health::ClientPort port{443, 1};
+  eu_.client_ports[port] = us_.client_ports[port] = wire::PathState::kSteady;
+  problems_after(60);
+  us_.client_ports[port] = wire::PathState::kFailing;
+  problems_after(7);
+  eu_.client_ports.clear();
+  EXPECT_EQ(problems_after(60), "traffic-vanished us;");
+  us_.client_ports[port] = wire::PathState::kSteady;
+  EXPECT_EQ(problems_after(7), "");
+}
+
 TEST_F(RegionTrafficProblemsTest, TrafficThatTheMapTookAwayIsNoProblem) {
   us_.rate = us_.map_share = 0;
   EXPECT_EQ(problems_after(30), "");
