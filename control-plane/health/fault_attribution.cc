@@ -282,7 +282,8 @@ std::optional<bool> FaultAttribution::is_reached_by_others(std::string_view regi
   return yes + no > 0 ? std::optional(yes >= no) : std::nullopt;
 }
 
-bool FaultAttribution::may_be_cut_off(const ProbeResultWithObserver& failure, ProbeScope scope) const {
+bool FaultAttribution::may_be_cut_off(const ProbeResultWithObserver& failure, ProbeScope scope,
+                                      const std::set<std::string, std::less<>>& dead) const {
   const ObserverReport& observer = *failure.report;
   if (!observer.connectivity ||
       std::ranges::any_of(reports_.observers_in(failure.observation->region), &ObserverReport::is_edge))
@@ -293,7 +294,8 @@ bool FaultAttribution::may_be_cut_off(const ProbeResultWithObserver& failure, Pr
     if (&each == failure.observation) continue;
     const bool is_reached = path_state(each, scope) == PathState::kSteady;
     if (is_reached && each.region != observer.region) return false;
-    misses_others = misses_others || !is_reached;
+    misses_others =
+        misses_others || (!is_reached && (each.region == observer.region || !dead.contains(each.region)));
   }
   return misses_others;
 }

@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
+#include <string>
 #include <string_view>
 
 #include "control-plane/health/client_experience.h"
@@ -28,8 +30,9 @@ class FaultAttribution {
   // `is_answer` is true if the failure is the content of a response.
   Blame attribute(const ProbeResultWithObserver& failure, ProbeScope scope, bool is_answer = false) const;
   // Returns true if the target's edges are not heard, and the observer has lost all other regions or the
-  // origins too.
-  bool may_be_cut_off(const ProbeResultWithObserver& failure, ProbeScope scope) const;
+  // origins too. Regions that were `dead` before do not count.
+  bool may_be_cut_off(const ProbeResultWithObserver& failure, ProbeScope scope,
+                      const std::set<std::string, std::less<>>& dead) const;
   // Returns true if the region's own observers may yet show that a failure is not its fault.
   bool may_object(std::string_view region, ProbeScope scope) const;
 

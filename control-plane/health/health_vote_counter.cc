@@ -139,7 +139,7 @@ VoteClarity HealthVoteCounter::clarity_of_failure(const Ballot& decision, bool i
   const wire::HealthObservation& seen = *decision.source.observation;
   const wire::PathState path = path_state(seen, scope);
   if (decision.is_site_error || path == wire::PathState::kSteady) return VoteClarity::kFails;
-  if (is_only_vote && !decision.is_answer && attribution_.may_be_cut_off(decision.source, scope))
+  if (is_only_vote && !decision.is_answer && attribution_.may_be_cut_off(decision.source, scope, dead_))
     return VoteClarity::kFailsUnheard;
   // Packet loss and delay take longer to show at the other end and at the origins than in probes.
   if (path != wire::PathState::kUnknown && seen.paths &&
@@ -213,12 +213,13 @@ HealthVoteCounter::Outcome HealthVoteCounter::decide(std::vector<Ballot> ballots
 VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) const {
   VoteTally count = count_ballots(region);
   if (count.finds_failure()) return count;
-  count.lack_of_evidence = find_lack_of_evidence(region);
+  count.lack_of_evidence = doubts_.find_lack_of_evidence(region);
   if ((count.is_inconclusive || count.is_from_inside || !count.addresses) && is_last_resort(region)) {
     count.is_inconclusive = count.is_from_inside = false;
     if (!count.addresses) count.addresses.emplace().only_decided = clients_.reporting_addresses(region);
   }
-  if (count.doubt.empty()) count.doubt = find_doubt_in_clients(region);
+  if (doubts_.are_only_impaired_observers_failing(region)) count.doubt.clear();
+  if (count.doubt.empty()) count.doubt = doubts_.find_doubt_in_clients(region);
   return count;
 }
 
@@ -265,36 +266,6 @@ VoteTally HealthVoteCounter::count_ballots(std::string_view region) const {
   }
   if (count.state != RegionHealthState::kDead) tally_votes_on_addresses(region, count);
   return count;
-}
-
-// A region that is not accused is still in doubt if neither clients nor probes show that it serves.
-std::string HealthVoteCounter::find_lack_of_evidence(std::string_view region) const {
-  const auto proves_service = [](const ProbeResultWithObserver& each) {
-    return !each.is_inside() && each.observation->state == RegionHealthState::kUp;
-  };
-  const wire::PathState clients = clients_.at(region, {});
-  if (are_served(clients) || std::ranges::any_of(observations_of(region), proves_service)) return {};
-  for (const auto& [location, observers] : reports_.observers_by_region()) {
-    if (location != region && observers.front()->connectivity)
-      return observers.front()->observer + ": no probe from outside the region succeeds";
-  }
-  if (clients == wire::PathState::kFailing && !dead_.empty())
-    return reports_.observers_in(region).front()->observer +
-           ": clients have stopped arriving, and no other region can probe";
-  return {};
-}
-
-std::string HealthVoteCounter::find_doubt_in_clients(std::string_view region) const {
-  if (const ObserverReport* const edge = clients_.find_lossy_edge(region))
-    return edge->observer + ": its own clients lose many more packets than usual";
-  const bool has_failing_family =
-      std::max(clients_.at(region, {0}), clients_.at(region, {1})) >= wire::PathState::kLossy;
-  if (!has_failing_family && clients_.failing_ports(region).empty()) return {};
-  for (const auto& [report, seen] : reports_.observations_of(region)) {
-    if (seen->shows_failure() && (has_failing_family || !dead_.contains(report->region)))
-      return report->observer + ": its probes fail, and clients have stopped arriving";
-  }
-  return {};
 }
 
 void HealthVoteCounter::tally_votes_on_addresses(std::string_view region, VoteTally& count) const {
@@ -344,9 +315,12 @@ void HealthVoteCounter::tally_votes_on_addresses(std::string_view region, VoteTa
     if (!outcome.decision || severity == 0) continue;
     if (path_state(*outcome.decision->source.observation, target.scope()) == wire::PathState::kLossy)
       count.addresses->is_intermittent = true;
+    const std::string of_port = port == 0 || !outcome.decision->why.starts_with(health::kNoAnswerReason)
+                                    ? ""
+                                    : " (port " + std::to_string(port) + ")";
     count.addresses->faults.push_back(
         {address, site, static_cast<wire::AddressFaultState>(severity - 1),
-         std::string(wire::truncate_utf8(outcome.decision->evidence(), kMaxFaultReasonBytes))});
+         std::string(wire::truncate_utf8(outcome.decision->evidence() + of_port, kMaxFaultReasonBytes))});
   }
   for (wire::AddressFault& fault : clients_.reported_faults(region)) {
     // The edges that it is compared with may fail a moment later, so the fault must last.

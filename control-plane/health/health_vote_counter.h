@@ -12,6 +12,7 @@
 #include "control-plane/health/doubt_delay.h"
 #include "control-plane/health/fault_attribution.h"
 #include "control-plane/health/observer_report.h"
+#include "control-plane/health/region_doubts.h"
 #include "lib/wire/verdict.h"
 
 namespace meridian::control {
@@ -91,8 +92,6 @@ class HealthVoteCounter {
   static bool prefer_outside_ballots(std::vector<Ballot>& ballots);
   VoteClarity clarity_of_failure(const Ballot& decision, bool is_only_vote, ProbeScope scope) const;
   void attribute_failures(std::vector<Ballot>& ballots, ProbeScope scope, Outcome& to) const;
-  std::string find_lack_of_evidence(std::string_view region) const;
-  std::string find_doubt_in_clients(std::string_view region) const;
   void tally_votes_on_addresses(std::string_view region, VoteTally& count) const;
   std::vector<Ballot> ballots_on_address(std::span<const ProbeResultWithObserver> voters,
                                          const Target& target) const;
@@ -101,6 +100,7 @@ class HealthVoteCounter {
   const ReportIndex reports_;
   const ClientExperience clients_{reports_};
   const FaultAttribution attribution_{reports_, clients_};
+  const RegionDoubts doubts_{reports_, clients_, dead_};
 };
 
 }  // namespace meridian::control

@@ -236,6 +236,8 @@ Result<void> explain_region_health(ApiSession& session, const CliOptions& option
       state != "unknown" && state != "up" && relapses != "0")
     text += "It has failed again soon after recovering (relapses: " + relapses +
             "). Each relapse doubles the time for which its probes must pass.\n";
+  if (state == "up" && !parse_address_faults(*region).empty())
+    text += "It answers on some port, but the addresses below get no clients while better ones exist.\n";
   if (origin_text(*region) == "lost") text += "The region's edges get no answer from any origin.\n";
   if (state == "unknown")
     text += "No observer probes the region: see `meridian region list`, and `meridian edge set --address`.\n";

@@ -1,0 +1,50 @@
+#include "control-plane/health/region_doubts.h"
+
+#include <algorithm>
+
+namespace meridian::control {
+
+bool RegionDoubts::are_only_impaired_observers_failing(std::string_view region) const {
+  bool is_reached = false;
+  for (const ProbeResultWithObserver& each : reports_.observations_of(region)) {
+    const wire::HealthObservation& seen = *each.observation;
+    const bool is_clean = !seen.shows_failure() && seen.worse_ports.empty() && seen.paths &&
+                          std::ranges::max(*seen.paths) == wire::PathState::kSteady;
+    if (!is_clean && (each.is_inside() ||
+                      !(is_isolated(*each.report) || clients_.do_most_suffer(each.report->region, {}))))
+      return false;
+    is_reached = is_reached || (is_clean && !each.is_inside());
+  }
+  return is_reached && are_served(clients_.at(region, {})) && clients_.failing_ports(region).empty();
+}
+
+std::string RegionDoubts::find_lack_of_evidence(std::string_view region) const {
+  const auto proves_service = [](const ProbeResultWithObserver& each) {
+    return !each.is_inside() && each.observation->state == wire::RegionHealthState::kUp;
+  };
+  const wire::PathState clients = clients_.at(region, {});
+  if (are_served(clients) || std::ranges::any_of(reports_.observations_of(region), proves_service)) return {};
+  for (const auto& [location, observers] : reports_.observers_by_region()) {
+    if (location != region && observers.front()->connectivity)
+      return observers.front()->observer + ": no probe from outside the region succeeds";
+  }
+  if (clients == wire::PathState::kFailing && !dead_.empty())
+    return reports_.observers_in(region).front()->observer +
+           ": clients have stopped arriving, and no other region can probe";
+  return {};
+}
+
+std::string RegionDoubts::find_doubt_in_clients(std::string_view region) const {
+  if (const ObserverReport* const edge = clients_.find_lossy_edge(region))
+    return edge->observer + ": its own clients lose many more packets than usual";
+  const bool has_failing_family =
+      std::max(clients_.at(region, {0}), clients_.at(region, {1})) >= wire::PathState::kLossy;
+  if (!has_failing_family && clients_.failing_ports(region).empty()) return {};
+  for (const auto& [report, seen] : reports_.observations_of(region)) {
+    if (seen->shows_failure() && (has_failing_family || !dead_.contains(report->region)))
+      return report->observer + ": its probes fail, and clients have stopped arriving";
+  }
+  return {};
+}
+
+}  // namespace meridian::control

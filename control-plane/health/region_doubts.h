@@ -1,0 +1,32 @@
+#pragma once
+
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "control-plane/health/client_experience.h"
+
+namespace meridian::control {
+
+// Decides what an operator should hear about a region against which the votes find nothing. Texts begin with
+// an observer's name, and are empty if there is no doubt. Must not outlive its arguments.
+class RegionDoubts {
+ public:
+  RegionDoubts(const ReportIndex& reports, const ClientExperience& clients,
+               const std::set<std::string, std::less<>>& dead)
+      : reports_(reports), clients_(clients), dead_(dead) {}
+
+  // Returns true if the region serves, and each failed probe comes from a network with a known fault.
+  bool are_only_impaired_observers_failing(std::string_view region) const;
+  // Says why neither clients nor probes show that the region serves.
+  std::string find_lack_of_evidence(std::string_view region) const;
+  // Says how the region's clients suffer.
+  std::string find_doubt_in_clients(std::string_view region) const;
+
+ private:
+  const ReportIndex& reports_;
+  const ClientExperience& clients_;
+  const std::set<std::string, std::less<>>& dead_;
+};
+
+}  // namespace meridian::control
