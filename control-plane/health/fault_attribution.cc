@@ -97,6 +97,11 @@ bool FaultAttribution::serves_clients(const ObserverReport& observer, ProbeScope
   return is_isolated(observer) ? clients == PathState::kSteady : are_served(clients);
 }
 
+// A dead region whose machines refuse connections is no sign of a fault in an observer's network.
+bool FaultAttribution::has_exited(std::string_view region) const {
+  return dead_.contains(region) && reports_.refuses_connections(region);
+}
+
 // Returns true if the observer reaches no region, although others reach one, or it is inside one and no other
 // location reports.
 bool FaultAttribution::is_blind(const ObserverReport& observer, ProbeScope scope) const {
@@ -106,7 +111,7 @@ bool FaultAttribution::is_blind(const ObserverReport& observer, ProbeScope scope
   if (observer.observations.size() < 2 || std::ranges::any_of(observer.observations, works)) return false;
   const bool is_alone = reports_.observers_by_region().size() == 1;
   return std::ranges::any_of(observer.observations, [&](const wire::HealthObservation& seen) {
-    return (seen.region == observer.region && is_alone) ||
+    return (seen.region == observer.region && is_alone && !has_exited(seen.region)) ||
            std::ranges::any_of(reports_.observations_of(seen.region), [&](const auto& each) {
              return works(*each.observation) && !(observer.is_edge && each.is_inside());
            });
@@ -217,7 +222,7 @@ Connectivity FaultAttribution::connectivity(const ObserverReport& observer, std:
     const bool is_own = each.region == observer.region;
     const PathState path = path_state(each, scope);
     // The death of a whole region says nothing about one family.
-    if (each.region == target ||
+    if (each.region == target || (is_own && has_exited(each.region)) ||
         (scope.family && reaches_target && each.state == wire::RegionHealthState::kDead))
       continue;
     if (path == PathState::kSteady && !is_own) ++reached;
@@ -282,8 +287,7 @@ std::optional<bool> FaultAttribution::is_reached_by_others(std::string_view regi
   return yes + no > 0 ? std::optional(yes >= no) : std::nullopt;
 }
 
-bool FaultAttribution::may_be_cut_off(const ProbeResultWithObserver& failure, ProbeScope scope,
-                                      const std::set<std::string, std::less<>>& dead) const {
+bool FaultAttribution::may_be_cut_off(const ProbeResultWithObserver& failure, ProbeScope scope) const {
   const ObserverReport& observer = *failure.report;
   if (!observer.connectivity ||
       std::ranges::any_of(reports_.observers_in(failure.observation->region), &ObserverReport::is_edge))
@@ -295,7 +299,7 @@ bool FaultAttribution::may_be_cut_off(const ProbeResultWithObserver& failure, Pr
     const bool is_reached = path_state(each, scope) == PathState::kSteady;
     if (is_reached && each.region != observer.region) return false;
     misses_others =
-        misses_others || (!is_reached && (each.region == observer.region || !dead.contains(each.region)));
+        misses_others || (!is_reached && (each.region == observer.region || !dead_.contains(each.region)));
   }
   return misses_others;
 }

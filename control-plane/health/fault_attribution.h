@@ -24,15 +24,15 @@ enum class Blame : std::uint8_t {
 // third parties (docs/internals/health-voting.md). Must not outlive its arguments.
 class FaultAttribution {
  public:
-  FaultAttribution(const ReportIndex& reports, const ClientExperience& clients)
-      : reports_(reports), clients_(clients) {}
+  FaultAttribution(const ReportIndex& reports, const ClientExperience& clients,
+                   const std::set<std::string, std::less<>>& dead)
+      : reports_(reports), clients_(clients), dead_(dead) {}
 
   // `is_answer` is true if the failure is the content of a response.
   Blame attribute(const ProbeResultWithObserver& failure, ProbeScope scope, bool is_answer = false) const;
   // Returns true if the target's edges are not heard, and the observer has lost all other regions or the
-  // origins too. Regions that were `dead` before do not count.
-  bool may_be_cut_off(const ProbeResultWithObserver& failure, ProbeScope scope,
-                      const std::set<std::string, std::less<>>& dead) const;
+  // origins too.
+  bool may_be_cut_off(const ProbeResultWithObserver& failure, ProbeScope scope) const;
   // Returns true if the region's own observers may yet show that a failure is not its fault.
   bool may_object(std::string_view region, ProbeScope scope) const;
 
@@ -46,6 +46,7 @@ class FaultAttribution {
   };
   Blame compare_networks(const ProbeResultWithObserver& failure, ProbeScope scope) const;
   bool serves_clients(const ObserverReport& observer, ProbeScope scope) const;
+  bool has_exited(std::string_view region) const;
   bool is_blind(const ObserverReport& observer, ProbeScope scope) const;
   Defence hear_target(const ProbeResultWithObserver& failure, ProbeScope scope) const;
   wire::Connectivity connectivity(const ObserverReport& observer, std::string_view target,
@@ -56,6 +57,7 @@ class FaultAttribution {
 
   const ReportIndex& reports_;
   const ClientExperience& clients_;
+  const std::set<std::string, std::less<>>& dead_;  // by the current verdicts
 };
 
 }  // namespace meridian::control

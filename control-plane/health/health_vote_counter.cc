@@ -139,7 +139,7 @@ VoteClarity HealthVoteCounter::clarity_of_failure(const Ballot& decision, bool i
   const wire::HealthObservation& seen = *decision.source.observation;
   const wire::PathState path = path_state(seen, scope);
   if (decision.is_site_error || path == wire::PathState::kSteady) return VoteClarity::kFails;
-  if (is_only_vote && !decision.is_answer && attribution_.may_be_cut_off(decision.source, scope, dead_))
+  if (is_only_vote && !decision.is_answer && attribution_.may_be_cut_off(decision.source, scope))
     return VoteClarity::kFailsUnheard;
   // Packet loss and delay take longer to show at the other end and at the origins than in probes.
   if (path != wire::PathState::kUnknown && seen.paths &&

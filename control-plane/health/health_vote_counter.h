@@ -99,7 +99,7 @@ class HealthVoteCounter {
   const Regions dead_;
   const ReportIndex reports_;
   const ClientExperience clients_{reports_};
-  const FaultAttribution attribution_{reports_, clients_};
+  const FaultAttribution attribution_{reports_, clients_, dead_};
   const RegionDoubts doubts_{reports_, clients_, dead_};
 };
 
