@@ -137,7 +137,7 @@ std::optional<std::set<std::string>> ClientExperience::reporting_addresses(std::
   std::set<std::string> addresses;
   for (const ObserverReport* const each : reports_.observers_in(region)) {
     if (!each->is_edge) continue;
-    if (each->client_addresses == wire::ByFamily<std::string>()) return std::nullopt;
+    if (std::ranges::all_of(each->client_addresses, &std::string::empty)) return std::nullopt;
     addresses.insert(each->client_addresses.begin(), each->client_addresses.end());
   }
   return addresses;
