@@ -46,7 +46,7 @@ def test_a_backup_stands_in_and_gives_back_step_by_step(scripted, edge):
 def test_origin_that_awaits_its_health_checks_serves_when_the_other_stops(scripted, edge):
     old, new = scripted(), scripted()
     for origin, name, health in (old, "old", 200), (new, "new", 503):
-        origin.say("/", Say(fields={"Cache-Control": "no-store"}, body=name, close=True))
+        origin.say("/", Say(fields={"Cache-Control": "no-store", "Connection": "close"}, body=name, close=True))
         origin.say("/health", Say(health))
     served = edge([old, new], site="health_check: { path: /health, fall: 10 }\n")
     until(lambda: {served.get("/").body for _ in range(20)} == {b"old"})
