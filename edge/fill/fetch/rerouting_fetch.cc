@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "edge/fill/fetch/origin_request.h"
+#include "edge/fill/fetch/unstarted_fetch.h"
 #include "origin/upstream/shared_upstream_group.h"
 
 namespace meridian::edge {
@@ -23,20 +24,6 @@ constexpr std::int64_t kRelayTimeoutFactor = 2;
 
 // After a partition, a read waits this long for the relay's first ping.
 constexpr std::int64_t kRelayReturnMs = 1000, kRelayPollMs = 50;
-
-// Stands in for the direct fetch of a request without a body, until its route is chosen.
-class UnstartedFetch final : public upstream::UpstreamFetch {
- public:
-  void send_body(std::string_view) override {}
-  void finish_body(std::string_view) override {}
-  bool can_accept_body_bytes() const override { return false; }
-  void pause() override {}
-  void resume() override {}
-  const upstream::FetchDiagnostics& diagnostics() const override { return diagnostics_; }
-
- private:
-  upstream::FetchDiagnostics diagnostics_;
-};
 
 // Returns true for the 502 page that a relay running an older release generates when it cannot reach the
 // origin. Unlike an origin's 502, that page has no Via header.

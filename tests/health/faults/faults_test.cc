@@ -18,7 +18,7 @@ struct SearchOptions {
   bool prints_trace = false, stops_at_first = false, only_hard = false, flaps = false;
 };
 
-// Two regions whose probes of each other fail have the least evidence and nearly all violations.
+// Two regions whose probes of each other fail have the least evidence and the most violations per schedule.
 bool is_hard(const Schedule& schedule) {
   const Topology& fleet = schedule.fleet;
   const auto hits_probes = [&](const NetworkFault& fault) {
