@@ -59,16 +59,23 @@ class EtcdClient::PendingRequest {
       : owner_(owner),
         request_(request_for(std::move(path), std::move(body))),
         budget_ms_(std::max(owner.options_.budget_ms, attempt_ms)),
+        is_small_(attempt_ms == owner.options_.attempt_ms),
         started_ms_(owner.loop_.clock().mono_ms()),
         done_(std::move(done)),
         pause_(owner.loop_, [this] { attempt(); }) {
     request_.timeout_ms = attempt_ms;
+    raise_timeout(2 * owner.latency_ms_);
     attempt();
   }
   Done take_done() { return std::move(done_); }
 
  private:
+  // The budget must leave time for a second server.
+  void raise_timeout(std::int64_t to_ms) {
+    request_.timeout_ms = std::max(request_.timeout_ms, std::min(to_ms, budget_ms_ / 2));
+  }
   void attempt() {
+    attempted_ms_ = owner_.loop_.clock().mono_ms();
     std::size_t server = 0;
     http::HttpClient& client = owner_.preferred_server(server);
     operation_ = client.send(request_, [this, server](Result<http::ClientResponse> response) {
@@ -77,6 +84,9 @@ class EtcdClient::PendingRequest {
   }
   void on_response(std::size_t server, Result<http::ClientResponse> response) {
     if (response && response->status == 200) {
+      if (is_small_)
+        owner_.latency_ms_ =
+            std::max(owner_.loop_.clock().mono_ms() - attempted_ms_, owner_.latency_ms_ * 3 / 4);
       wire::JsonLimits limits;
       limits.bytes = kMaxAnswerBytes;
       Result<wire::Json> json = wire::Json::parse(response->body, limits);
@@ -94,6 +104,10 @@ class EtcdClient::PendingRequest {
     if (owner_.loop_.clock().mono_ms() - started_ms_ >= budget_ms_)
       return owner_.finish_request(
           *this, fail(ErrorCode::kUnavailable, ErrorSource::kOperator, combined_errors(), true));
+    // If every server times out, they may all be distant.
+    if (!response && response.error().code == ErrorCode::kTimeout &&
+        ++timeouts_ % owner_.clients_.size() == 0)
+      raise_timeout(2 * request_.timeout_ms);
     // Back off after each full round, so that servers that fail fast are not retried in a tight loop.
     ++attempts_;
     const bool is_round = attempts_ % owner_.clients_.size() == 0;
@@ -110,9 +124,11 @@ class EtcdClient::PendingRequest {
   EtcdClient& owner_;
   http::ClientRequest request_;
   const std::int64_t budget_ms_;
+  const bool is_small_;
   const std::int64_t started_ms_;
+  std::int64_t attempted_ms_ = 0;
   Done done_;
-  std::size_t attempts_ = 0;
+  std::size_t attempts_ = 0, timeouts_ = 0;
   std::map<std::size_t, std::string> errors_;  // last error per server index
   std::unique_ptr<AsyncOperation> operation_;
   Timer pause_;
@@ -138,7 +154,7 @@ class EtcdClient::Watch {
     http::ClientRequest request = request_for("/v3/watch", std::move(body));
     // With this header, a server that has lost its leader ends the watch instead of going silent.
     http::append_field(request.fields, "Grpc-Metadata-Hasleader", "true");
-    request.timeout_ms = owner_.options_.attempt_ms * 3;
+    request.timeout_ms = std::max(owner_.options_.attempt_ms, owner_.latency_ms_) * 3;
     request.idle_timeout_ms = kMaxSilenceMs;
     http::HttpClient& client = owner_.preferred_server(server_);
     http::HttpClient::StreamHandlers handlers;

@@ -18,7 +18,7 @@ struct EtcdOptions {
   std::string prefix = "/meridian/";  // prefix of all keys; EtcdStore appends a trailing `/` if missing
 
   // Timeout for one etcd member, after which the next member is tried. It is short, because a member that has
-  // lost its leader cannot respond.
+  // lost its leader cannot respond. It grows for distant members.
   std::int64_t attempt_ms = 300;
   // Total timeout for all attempts. Longer than an etcd leader election (default election timeout: 1 s).
   std::int64_t budget_ms = 4000;
@@ -60,6 +60,7 @@ class EtcdClient {
   const EtcdOptions options_;
   std::vector<std::unique_ptr<http::HttpClient>> clients_;
   std::size_t preferred_ = 0;
+  std::int64_t latency_ms_ = 0;  // the decaying maximum of small requests that succeeded
   std::unordered_map<PendingRequest*, std::unique_ptr<PendingRequest>> pending_requests_;
   std::unique_ptr<Watch> watch_;
 };

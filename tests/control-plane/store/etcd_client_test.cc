@@ -1,5 +1,6 @@
 #include "control-plane/store/etcd_client.h"
 
+#include <list>
 #include <utility>
 
 #include "control-plane/store/etcd_store.h"
@@ -20,6 +21,27 @@ class FixedServer : public http::test::ScriptedServer {
     return "HTTP/1.1 " + status + "\r\nConnection: close\r\nContent-Length: " + std::to_string(body.size()) +
            "\r\n\r\n" + body + "$";
   }
+};
+
+// Answers each connection after a delay.
+class DistantServer {
+ public:
+  DistantServer(EventLoop& loop, std::int64_t delay_ms)
+      : socket_(std::move(*ListenSocket::open(*SocketAddress::parse("127.0.0.1:0")))),
+        listener_(loop, socket_, nullptr, [this, &loop, delay_ms](std::shared_ptr<Stream> stream) {
+          const auto answer = [stream] {
+            std::string text = "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{}";
+            const iovec part{text.data(), text.size()};
+            (void)stream->write(&part, 1);
+          };
+          answers_.emplace_back(loop, answer).arm(delay_ms);
+        }) {}
+  http::ServerEndpoint address() const { return {"127.0.0.1", socket_.address().port(), nullptr}; }
+
+ private:
+  ListenSocket socket_;
+  Listener listener_;
+  std::list<Timer> answers_;
 };
 
 class EtcdClientTest : public StoreTest {
@@ -115,6 +137,16 @@ TEST_F(EtcdClientTest, WhatEtcdCallsTooMuchMayBeInTheLog) {
   EXPECT_EQ(there.head.seq, 1U);
   EXPECT_EQ(append_to(nothing + "," + nothing + "," + nothing).status, AppendStatus::kFull);
   EXPECT_EQ(append_to(found("1 0") + "," + nothing + "," + found("another")).status, AppendStatus::kConflict);
+}
+
+TEST_F(EtcdClientTest, ServersThatAreAllSlowerThanTheAttemptTimeoutStillAnswer) {
+  const std::int64_t delay_ms = EtcdOptions().attempt_ms * 3 / 2;
+  const DistantServer first(*loop_, delay_ms), second(*loop_, delay_ms);
+  const auto client = open({first.address(), second.address()});
+  for (int i = 0; i < 2; ++i) {
+    const auto answer = ask(*client);
+    ASSERT_TRUE(answer) << answer.error().context;
+  }
 }
 
 TEST_F(EtcdClientTest, LargeAppendIsNotRepeatedAfterTheTimeoutOfASmallOne) {
