@@ -56,4 +56,14 @@ Result<void> decide_recovery(ApiSession& session, const CliOptions& options) {
   return {};
 }
 
+void warn_of_restored_log(ApiSession& session) {
+  // An older node has no such path.
+  const auto answer = session.request_json("GET", "/v1/recovery");
+  if (!answer || recovery::member_of(*answer, "states").items().empty()) return;
+  std::fputs(
+      "meridian: warning: this shows a restored log, while the fleet keeps its newer state; see `meridian "
+      "recovery`\n",
+      stderr);
+}
+
 }  // namespace meridian::cli

@@ -9,4 +9,7 @@ namespace meridian::cli {
 [[nodiscard]] Result<void> show_recovery(ApiSession& session, const CliOptions& options);
 [[nodiscard]] Result<void> decide_recovery(ApiSession& session, const CliOptions& options);
 
+// Warns if the fleet keeps a newer state than the log's. Call it from commands that show the log's state.
+void warn_of_restored_log(ApiSession& session);
+
 }  // namespace meridian::cli

@@ -7,6 +7,7 @@
 
 #include "config/warnings/warnings.h"
 #include "config/yaml/yaml_tree.h"
+#include "control-plane/cli/cluster/recovery_commands.h"
 #include "control-plane/cli/configuration/fleet_file.h"
 #include "control-plane/cli/credentials/secret_commands.h"
 #include "control-plane/cli/output/output.h"
@@ -289,6 +290,7 @@ Result<void> show(ApiSession& session, const CliOptions& options) {
   const auto answer = session.request_json(
       "GET", options.version ? "/v1/config/versions/" + std::to_string(*options.version) : "/v1/config");
   if (!answer) return Failure(answer.error());
+  if (!options.version) warn_of_restored_log(session);
   print(options.json ? answer->to_text() + "\n" : json_member_text(*answer, "document"));
   return {};
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "control-plane/cli/client/local_edge.h"
+#include "control-plane/cli/cluster/recovery_commands.h"
 #include "control-plane/cli/configuration/fleet_file.h"
 #include "control-plane/cli/output/output.h"
 #include "control-plane/steering/fleet/fleet_snapshot.h"
@@ -104,7 +105,9 @@ Result<FleetSteeringMap> load_steering_map(const CliOptions& options, const std:
   if (!file.empty()) return steering_map_from_file(file);
   const auto session = open_api_session(options);
   if (!session) return Failure(session.error());
-  return fetch_steering_map(**session);
+  Result<FleetSteeringMap> map = fetch_steering_map(**session);
+  if (map) warn_of_restored_log(**session);
+  return map;
 }
 
 std::string format_sites_without_region(const control::steering::SteeringSnapshot& snapshot) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "control-plane/cli/cluster/recovery_commands.h"
 #include "control-plane/cli/output/output.h"
 #include "control-plane/cli/output/table.h"
 #include "lib/wire/fault_summary.h"
@@ -165,6 +166,7 @@ std::string earlier_table(const std::vector<wire::Json>& verdicts) {
 Result<void> list_regions(ApiSession& session, const CliOptions& options) {
   const auto answer = session.request_json("GET", "/v1/regions");
   if (!answer) return Failure(answer.error());
+  warn_of_restored_log(session);
   if (options.json) {
     print(answer->to_text() + "\n");
     return {};
@@ -222,6 +224,7 @@ Result<void> explain_region_health(ApiSession& session, const CliOptions& option
   if (!region) return Failure(region.error());
   const auto verdicts = fetch_region_verdicts(session, options.region);
   if (!verdicts) return Failure(verdicts.error());
+  warn_of_restored_log(session);
   if (options.json) {
     std::string text;
     wire::JsonWriter writer(text);

@@ -101,6 +101,8 @@ def test_fleet_keeps_sites_drains_and_secrets_until_the_decision(fleet, tmp_path
     until(lambda: "log-restored" in fleet.run("--output=json", "status").stdout)
     assert "meridian recovery" in fleet.apply({}, **STEERED).stderr
     assert "meridian recovery" in fleet.run("secret", "set", "origin", value="third").stderr
+    for command in (("region", "list"), ("why", "eu"), ("map", "show"), ("config", "show")):
+        assert "shows a restored log" in fleet.run(*command).stderr
     assert "No held state has this ID" in fleet.run("recovery", decision, "0" * 12).stderr
     assert f"recovery {decision} {state}" in fleet.must("recovery")
 
@@ -119,7 +121,7 @@ def test_fleet_keeps_sites_drains_and_secrets_until_the_decision(fleet, tmp_path
         assert fleet.seen() == newer and not fleet.set("origin", SECOND)
     else:
         until(lambda: fleet.seen() == (False, set(), FIRST) and EU in fleet.answers("shop"))
-    assert fleet.states() == []
+    assert fleet.states() == [] and fleet.run("region", "list").stderr == ""
     fleet.set("origin", "third")
     assert fleet.apply({**SHOP, "cache": {"default_ttl": "7s"}}, **STEERED).returncode == 0
     until(lambda: fleet.seen() == (False, set(), "third"))
