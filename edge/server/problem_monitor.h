@@ -11,9 +11,9 @@
 #include "edge/control/control_thread.h"
 #include "edge/listen/listeners.h"
 #include "edge/origins/client_certificates.h"
+#include "edge/problems/folder_problem_detector.h"
 #include "edge/problems/local_traffic_detector.h"
 #include "edge/problems/missing_certificate_detector.h"
-#include "edge/problems/missing_folder_detector.h"
 #include "edge/problems/origin_connection_tester.h"
 #include "edge/problems/origin_problem_detector.h"
 #include "edge/problems/problem_list.h"
@@ -80,7 +80,7 @@ class ProblemMonitor {
   OriginProblemDetector origins_;
   RemovedHostDetector removed_hosts_;
   MissingCertificateDetector certificates_;
-  MissingFolderDetector folders_{loop_};
+  FolderProblemDetector folders_{loop_};
   UncacheableSiteDetector uncacheable_sites_;
   LocalTrafficDetector traffic_{loop_.clock(), sources_.evidence.digests};
   const bool has_control_plane_ =

@@ -64,6 +64,10 @@ Result<void> write_private_file(const std::string& path, std::string_view text) 
     return {};
   const int error = errno;
   ::unlink(fresh.c_str());
+  // A program that has nothing new to save must start on a full disk.
+  if (error == ENOSPC || error == EDQUOT) {
+    if (const auto old = read_private_file(path, text.size()); old && *old == text) return {};
+  }
   return io_failure(path, "cannot be written", error);
 }
 

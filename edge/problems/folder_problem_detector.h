@@ -10,11 +10,11 @@
 
 namespace meridian::edge {
 
-// Finds each `root` that the edge cannot serve. Belongs to one event loop; a separate thread opens the
-// folders.
-class MissingFolderDetector {
+// Finds each `root` that the edge cannot serve, and a data folder without space. Belongs to one event loop; a
+// separate thread opens the folders.
+class FolderProblemDetector {
  public:
-  explicit MissingFolderDetector(EventLoop& loop) : loop_(loop) {}
+  explicit FolderProblemDetector(EventLoop& loop) : loop_(loop) {}
 
   void set_config(const config::EdgeConfig& config);
   // Appends the result of the last check, and starts the next one.
@@ -23,6 +23,7 @@ class MissingFolderDetector {
  private:
   EventLoop& loop_;
   std::shared_ptr<const std::set<std::string>> roots_;
+  std::string data_folder_;
   DetectedProblems found_;
   bool is_checking_ = false;
   std::unique_ptr<BlockingThread> thread_;  // nullptr until there is a folder

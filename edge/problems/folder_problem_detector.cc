@@ -1,5 +1,6 @@
-#include "edge/problems/missing_folder_detector.h"
+#include "edge/problems/folder_problem_detector.h"
 
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -11,8 +12,22 @@
 namespace meridian::edge {
 namespace {
 
-DetectedProblems find_missing_folders(const std::set<std::string>& roots) {
+bool is_disk_full(const std::string& folder) {
+  constexpr std::uint64_t kMinFreeBytes = std::uint64_t{256} * 1024;
+  struct statvfs disk = {};
+  return ::statvfs(folder.c_str(), &disk) == 0 &&
+         ((disk.f_blocks > 0 && disk.f_bavail * disk.f_frsize < kMinFreeBytes) ||
+          (disk.f_files > 0 && disk.f_favail == 0));
+}
+
+DetectedProblems find_folder_problems(const std::set<std::string>& roots, const std::string& data_folder) {
   DetectedProblems found;
+  if (is_disk_full(data_folder)) {
+    found.push_back({.kind = wire::ProblemKind::kProgramImpaired,
+                     .subject = data_folder,
+                     .cause = "the disk of the data folder is full, so the edge cannot save the fleet's "
+                              "state for its next start"});
+  }
   for (const std::string& root : roots) {
     const std::string inside = root + "/.";
     if (::access(inside.c_str(), X_OK) == 0) continue;
@@ -28,7 +43,7 @@ DetectedProblems find_missing_folders(const std::set<std::string>& roots) {
 
 }  // namespace
 
-void MissingFolderDetector::set_config(const config::EdgeConfig& config) {
+void FolderProblemDetector::set_config(const config::EdgeConfig& config) {
   auto roots = std::make_shared<std::set<std::string>>();
   const auto add = [&roots](const config::SiteConfig& values) {
     roots->insert(values.root);
@@ -42,14 +57,15 @@ void MissingFolderDetector::set_config(const config::EdgeConfig& config) {
   }
   roots->erase("");
   roots_ = std::move(roots);
+  data_folder_ = config.control ? config.control->data_folder : "";
 }
 
-void MissingFolderDetector::detect(DetectedProblems& to) {
-  if (!roots_ || roots_->empty()) return;
+void FolderProblemDetector::detect(DetectedProblems& to) {
+  if (!roots_ || (roots_->empty() && data_folder_.empty())) return;
   to.insert(to.end(), found_.begin(), found_.end());
   if (std::exchange(is_checking_, true)) return;
-  if (!thread_) thread_ = std::make_unique<BlockingThread>("root-check", loop_);
-  thread_->submit_job([roots = roots_] { return find_missing_folders(*roots); },
+  if (!thread_) thread_ = std::make_unique<BlockingThread>("folder-check", loop_);
+  thread_->submit_job([roots = roots_, data = data_folder_] { return find_folder_problems(*roots, data); },
                       [this](DetectedProblems found) {
                         found_ = std::move(found);
                         is_checking_ = false;
