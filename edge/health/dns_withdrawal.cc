@@ -22,7 +22,8 @@ void DnsWithdrawal::begin(std::int64_t ttl_ms, std::int64_t limit_ms,
   timer_.cancel();
   began_ms_ = deps_.loop.now_ms();
   ttl_ms_ = ttl_ms;
-  limit_ms_ = limit_ms;
+  // A limit that covers the TTL is meant to cover the last answer, as with the defaults.
+  limit_ms_ = limit_ms >= ttl_ms ? std::max(limit_ms, ttl_ms + kVerdictMs) : limit_ms;
   sample_requests();
   if (limit_ms == 0 || have_clients_left() || !deps_.announce()) return done(0);
   deps_.logger.info("serving until DNS has moved the clients, at most for `drain_timeout`");

@@ -26,7 +26,8 @@ class DnsWithdrawal {
   explicit DnsWithdrawal(Dependencies deps);
 
   // Calls `done` with the time waited, once the clients' answers have expired and no request has come for
-  // kIdleMs, or after `limit_ms`. The call is synchronous if there is nothing to wait for.
+  // kIdleMs, or after `limit_ms`, which may grow by the time of a verdict. The call is synchronous if there
+  // is nothing to wait for.
   void begin(std::int64_t ttl_ms, std::int64_t limit_ms, std::function<void(std::int64_t)> done);
 
  private:

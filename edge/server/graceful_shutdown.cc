@@ -10,9 +10,9 @@ namespace {
 
 // How long a replaced process still accepts requests on its keep-alive connections.
 constexpr std::int64_t kUpgradeGraceMs = 5000;
-// The wait for DNS leaves this much of `drain_timeout`. The shipped deployments allow 10 s beyond that
-// timeout.
-constexpr std::int64_t kMinDrainAfterDnsMs = 8000;
+// The wait for DNS leaves this much of `drain_timeout`, and may exceed that timeout by 2.5 s. The shipped
+// deployments allow 10 s beyond it.
+constexpr std::int64_t kMinDrainAfterDnsMs = 6000;
 // New clients of the only edge wait while it drains, and one open stream uses the whole timeout.
 constexpr std::int64_t kOnlyEdgeDrainMs = 3000;
 

@@ -29,7 +29,9 @@ TEST(DnsWithdrawal, NoClientFindsTheEdgeGoneAndTheStopEndsSoonAfterTheLastAnswer
         if (now_ms < cached_until_ms) ++requests;
       }
       loop->run_once_simulated();
-      if (now_ms == kStopMs) withdrawal.begin(ttl_ms, 3'600'000, [&](std::int64_t) { stopped_ms = now_ms; });
+      if (now_ms == kStopMs)
+        withdrawal.begin(ttl_ms, seed % 2 == 0 ? ttl_ms : 3'600'000,
+                         [&](std::int64_t) { stopped_ms = now_ms; });
       clock.advance_ms(kStepMs);
     }
     EXPECT_GE(stopped_ms, cached_until_ms) << seed;
