@@ -82,8 +82,15 @@ void add_client_requests(std::span<const stats::ThreadCounters* const> thread_co
     for (std::size_t i = 0; i < stats::Labels<stats::CacheResult, stats::StatusClass>::kCells; ++i) {
       const std::uint64_t count = counters->read_cell(stats::kRequests.first + i);
       to.requests += count;
-      if (static_cast<stats::StatusClass>(i % kStatuses) >= stats::StatusClass::k5xx)
-        to.failed_requests += count;
+      using enum stats::CacheResult;
+      const auto result = static_cast<stats::CacheResult>(i / kStatuses);
+      const auto status = static_cast<stats::StatusClass>(i % kStatuses);
+      if (status >= stats::StatusClass::k5xx) to.failed_requests += count;
+      const bool is_aborted = status == stats::StatusClass::kAborted;
+      if (result == kHit || result == kStale || result == kTunnel || (result == kLocal && !is_aborted))
+        continue;
+      to.misses += count;
+      if (is_aborted) to.failed_misses += count;
     }
   }
 }

@@ -34,6 +34,7 @@ void ClientEvidence::record(const ClientTraffic& totals, bool is_incident) {
   age_seconds_ = std::min(age_seconds_ + 1, kMaxRatingSeconds);
   const ClientTraffic& last = window_.empty() ? totals : window_.back();
   const std::uint64_t failed = totals.failed_requests - last.failed_requests;
+  misses_.record(totals.misses - last.misses, totals.failed_misses - last.failed_misses, is_incident);
   const bool has_succeeded = totals.requests - last.requests > failed;
   failing_seconds_ = !is_incident || has_succeeded ? 0 : failing_seconds_ + (failed > 0 ? 1 : 0);
   relayed_seconds_left_ = totals.relay_answers > last.relay_answers ? kRelayEvidenceSeconds

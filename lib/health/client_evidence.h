@@ -6,6 +6,7 @@
 #include <deque>
 #include <map>
 
+#include "lib/health/miss_failures.h"
 #include "lib/wire/verdict.h"
 
 namespace meridian::health {
@@ -32,6 +33,8 @@ struct ClientTraffic {
   bool is_probed_by_edges = false;    // true if a probe from another region has just arrived
   std::uint64_t failed_requests = 0;  // those of `requests` that got 5xx or no whole response
   std::uint64_t relay_answers = 0;    // to fetches that could not reach the origin directly
+  // Those of `requests` that needed a fetch, and those of them that ended without a whole response.
+  std::uint64_t misses = 0, failed_misses = 0;
 };
 
 enum class Isolation : std::uint8_t {
@@ -57,9 +60,12 @@ class ClientEvidence {
   bool do_all_requests_fail() const { return failing_seconds_ >= kMinFailingSeconds; }
   // Returns true if that holds, or clients lose packets, or have stayed away for too long for a pause.
   bool do_clients_suffer() const;
-  // Returns true if all fetches have failed since about the start of the incident, or since a later time.
+  // Returns true if many misses have begun to hang, although the origins may accept connections.
+  bool do_misses_hang() const { return misses_.has_risen(); }
+  // Returns true if that holds, or all fetches have failed since about the start of the incident or a later
+  // time.
   bool have_fetches_failed() const {
-    return is_incident_ && failed_fetch_seconds_ >= 2 && is_fetch_failure_new_;
+    return do_misses_hang() || (is_incident_ && failed_fetch_seconds_ >= 2 && is_fetch_failure_new_);
   }
   // Returns true if a relay has answered recently, and no request has failed since.
   bool is_served_by_relays() const { return relayed_seconds_left_ > 0; }
@@ -76,6 +82,7 @@ class ClientEvidence {
   };
   std::deque<ClientTraffic> window_;  // totals of the last seconds, none from before the incident
   wire::ByFamily<Family> families_ = {};
+  MissFailures misses_;
   std::uint16_t busy_seconds_ = 0;  // one bit for each second with requests, the newest in the lowest bit
   int age_seconds_ = 0;
   bool was_busy_ = false;

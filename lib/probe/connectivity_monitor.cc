@@ -197,6 +197,7 @@ void ConnectivityMonitor::update() {
       clients_.record(traffic, is_incident);
       arrivals_.record(traffic);
     }
+    if (clients_.do_misses_hang()) reaches_origin_ = false;
   }
   wire::ObserverNetwork network;
   network.location = is_full_second ? infer_location(regions) : network_.location;

@@ -7,6 +7,7 @@
 #include <iostream>
 
 #include "lib/base/logger.h"
+#include "tests/health/faults/ground_truth.h"
 #include "tests/health/faults/simulation.h"
 #include "tests/lib/base/rounds.h"
 
@@ -15,8 +16,9 @@ namespace {
 
 struct SearchOptions {
   std::uint64_t from = 1, schedules = 0, examples = 10, timing = 0;
-  bool prints_trace = false, stops_at_first = false, only_hard = false;
+  bool prints_trace = false, stops_at_first = false;
   Schedule (*draw)(std::uint64_t seed) = draw_schedule;
+  bool (*accepts)(const Schedule&) = nullptr;  // skips the other schedules
 };
 
 // Two regions whose probes of each other fail have the least evidence and the most violations per schedule.
@@ -39,6 +41,26 @@ bool is_hard(const Schedule& schedule) {
          std::ranges::any_of(schedule.network_faults, hits_probes);
 }
 
+// Returns true if an edge keeps serving its cache while its misses fail.
+bool serves_only_hits(const Schedule& schedule) {
+  const GroundTruth truth(schedule, schedule.end_ms - 1);
+  return schedule.has_hits &&
+         std::ranges::any_of(
+             schedule.fleet.edges,
+             [&](HostId edge) {
+               return truth.origin_fetch(edge) == Quality::kFailed &&
+                      truth.connects({schedule.fleet.clients, edge, schedule.fleet.ports.front()});
+             }) &&
+         std::ranges::any_of(schedule.fleet.edges,
+                             [&](HostId edge) { return truth.origin_fetch(edge) != Quality::kFailed; });
+}
+
+Schedule draw_schedule_without_hits(std::uint64_t seed) {
+  Schedule schedule = draw_schedule(seed);
+  schedule.has_hits = false;
+  return schedule;
+}
+
 // Prints a summary, and returns the number of schedules with a violation.
 std::uint64_t search(const SearchOptions& options) {
   std::map<std::string, std::vector<std::string>> violations;
@@ -47,7 +69,7 @@ std::uint64_t search(const SearchOptions& options) {
   for (std::uint64_t seed = options.from;
        count < options.schedules && !(options.stops_at_first && violating > 0); ++seed) {
     const Schedule schedule = options.draw(seed);
-    if (options.only_hard && !is_hard(schedule)) continue;
+    if (options.accepts != nullptr && !options.accepts(schedule)) continue;
     ++count;
     if (options.prints_trace) std::cout << schedule.describe() << "\n";
     const Outcome outcome = simulate(schedule, seed + (options.timing << 40), options.prints_trace);
@@ -80,6 +102,12 @@ TEST(GeneratedFaults, ClientsLeaveFlappingAddresses) {
   EXPECT_EQ(search({.schedules = 80, .draw = draw_flapping_schedule}), 0U);
 }
 
+TEST(GeneratedFaults, CacheHitsDoNotHideFailingMisses) {
+  EXPECT_EQ(search({.from = 400'000'000, .schedules = 20, .accepts = serves_only_hits}), 0U);
+  for (const std::uint64_t seed : {400'002'880U, 400'003'237U, 400'007'044U})
+    EXPECT_EQ(search({.from = seed, .schedules = 1}), 0U);
+}
+
 TEST(GeneratedFaults, EarlierOutagesDoNotDelayTheNextFailover) {
   EXPECT_EQ(search({.schedules = test::rounds(15), .draw = draw_successive_schedule}), 0U);
 }
@@ -94,7 +122,7 @@ TEST(GeneratedFaults, SchedulesThatFoundBugsPass) {
         20004243U,  20042836U,  2010647U,   70006619U,  90008429U,  90008480U,  90016204U,  100000481U,
         100012473U, 100016326U, 100027635U, 100075709U, 100124804U, 100152384U, 100197093U, 100231506U,
         100244556U, 100005066U, 100061681U, 100090033U, 100113239U, 100172637U})
-    EXPECT_EQ(search({.from = seed, .schedules = 1}), 0U);
+    EXPECT_EQ(search({.from = seed, .schedules = 1, .draw = draw_schedule_without_hits}), 0U);
 }
 
 }  // namespace
@@ -130,13 +158,17 @@ int main(int argc, char** argv) {
       options.draw = meridian::faults::draw_flapping_schedule;
     } else if (flag == "--successive") {
       options.draw = meridian::faults::draw_successive_schedule;
+    } else if (flag == "--no-hits") {
+      options.draw = meridian::faults::draw_schedule_without_hits;
     } else if (flag == "--hard") {
-      options.only_hard = true;
+      options.accepts = meridian::faults::is_hard;
+    } else if (flag == "--only-hits") {
+      options.accepts = meridian::faults::serves_only_hits;
     } else if (numbers.contains(flag) && i + 1 < argc) {
       *numbers.at(flag) = std::strtoull(argv[++i], nullptr, 10);
     } else {
       std::cerr << "usage: faults_test [--seed N | --schedules N [--from N] [--examples N] [--until-found] "
-                   "[--hard]] [--flapping | --successive] [--timing N]\n";
+                   "[--hard | --only-hits]] [--flapping | --successive | --no-hits] [--timing N]\n";
       return 2;
     }
   }

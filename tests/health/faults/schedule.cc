@@ -117,6 +117,7 @@ Schedule draw_schedule(std::uint64_t seed) {
   Schedule schedule;
   schedule.fleet = draw_topology(dice);
   schedule.is_quiet = sim::Dice(seed, "traffic").percent(30);
+  schedule.has_hits = sim::Dice(seed, "cache").percent(50);
   std::int64_t at_ms = Schedule::kWarmMs + draw_time_ms(dice, 250, 1000);
   for (int left = dice.percent(60) ? 2 : 1; left > 0; --left) {
     if (dice.percent(65)) {
@@ -234,7 +235,7 @@ bool Schedule::changes_at(std::int64_t at_ms) const {
 }
 
 std::string Schedule::describe() const {
-  std::string text = fleet.describe() + (is_quiet ? " quiet" : "");
+  std::string text = fleet.describe() + (is_quiet ? " quiet" : "") + (has_hits ? " hits" : "");
   const auto add = [&](const Fault& fault) {
     text += " | " + std::to_string(fault.start_ms / 1000) + "-";
     text += (fault.end_ms == kNeverMs ? "" : std::to_string(fault.end_ms / 1000)) + " s: " + fault.text;

@@ -85,6 +85,8 @@ struct Schedule {
   std::int64_t failover_ms = kFailoverMs;
   bool heals = false;
   bool is_quiet = false;  // an edge gets one request in two seconds, too few to judge a port by
+  // Three in four requests are cache hits, and clients give up on a hanging miss before the edge does.
+  bool has_hits = false;
 
   Impairment impairment(const Flow& flow, Sender sender, std::size_t bytes, std::int64_t at_ms) const;
   ProgramState state_of(HostId host, std::int64_t at_ms) const;

@@ -41,7 +41,7 @@ class Edge final : public Program {
 
  private:
   static constexpr std::int64_t kReportIntervalMs = 1000, kReportTimeoutMs = 5000;
-  static constexpr std::size_t kReportBytes = 1400, kReceiptBytes = 200;
+  static constexpr std::size_t kReportBytes = 1400, kReceiptBytes = 200, kSmallRequestBytes = 400;
 
   // The connection to a control node, which carries one report at a time.
   struct ControlLink {
@@ -88,13 +88,22 @@ class Edge final : public Program {
       return;
     if (environment_.schedule.is_quiet && !machine_.dice().one_in(2)) return;
     const std::uint64_t earlier_requests = traffic_.requests;
-    sample_clients(truth);
+    const bool has_hits = environment_.schedule.has_hits;
     const bool fails = truth.origin_fetch(host_) == Quality::kFailed;
-    ++(fails || !truth.connects({host_, fleet_.origin, kOriginPort}) ? traffic_.origin_failures
-                                                                     : traffic_.origin_answers);
-    if (!fails && !truth.connects({host_, fleet_.origin, kOriginPort})) ++traffic_.relay_answers;
+    // Small requests hide most of an edge's failure.
+    sample_clients(truth, has_hits && fails ? kSmallRequestBytes : kFullPacketBytes);
+    std::uint64_t misses = 0;
+    for (std::uint64_t i = earlier_requests; i < traffic_.requests; ++i)
+      misses += !has_hits || machine_.dice().one_in(4) ? 1 : 0;
+    if (has_hits && misses == 0) return;
+    traffic_.misses += misses;
+    const bool connects = truth.connects({host_, fleet_.origin, kOriginPort});
+    if (connects && !fails) ++traffic_.origin_answers;
+    if (!connects || (fails && !has_hits)) ++traffic_.origin_failures;
+    if (!connects && !fails) ++traffic_.relay_answers;
     if (!fails) return;
-    traffic_.failed_requests += traffic_.requests - earlier_requests;
+    traffic_.failed_requests += misses;
+    if (connects) traffic_.failed_misses += misses;
     failing_until_ms_ = network_.now_ms() + 5000;
     condition_.failing_sites.clear();
     for (const auto& site : *document_->probes.sites)
@@ -102,7 +111,7 @@ class Edge final : public Program {
   }
 
   // Each sample is a response of ten segments, of which one is retransmitted if it or the last ACK is lost.
-  void sample_clients(const GroundTruth& truth) {
+  void sample_clients(const GroundTruth& truth, std::size_t request_bytes) {
     const std::size_t chosen =
         environment_.schedule.is_quiet ? machine_.dice().below(4 * fleet_.families.size()) : 0;
     for (const Family family : fleet_.families) {
@@ -116,7 +125,7 @@ class Edge final : public Program {
         };
         const double clean = std::pow(passes(Sender::kServer, kFullPacketBytes), 10) *
                              passes(Sender::kClient, kSmallPacketBytes);
-        if (passes(Sender::kClient, kFullPacketBytes) == 0) continue;  // the request never arrives
+        if (passes(Sender::kClient, request_bytes) == 0) continue;  // the request never arrives
         ++traffic_.requests;
         ++traffic_.sampled[static_cast<std::size_t>(family)];
         health::NewConnections& arrivals =
@@ -131,7 +140,10 @@ class Edge final : public Program {
         // The edge looks for a connection's first bytes once a second.
         const std::int64_t now_ms = network_.now_ms();
         const std::int64_t wait_ms = std::min<std::int64_t>(
-            network_.transport().send_stream(flow, Sender::kClient, kSegmentBytes, now_ms) - now_ms, 2000);
+            network_.transport().send_stream(flow, Sender::kClient, std::min(request_bytes, kSegmentBytes),
+                                             now_ms) -
+                now_ms,
+            2000);
         arrivals.delay_ms +=
             static_cast<std::uint64_t>(std::max(rtt_ms, wait_ms - machine_.dice().between(0, 1000)));
         if (static_cast<double>(machine_.dice().below(1000)) < clean * 1000) continue;
