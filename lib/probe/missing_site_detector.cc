@@ -21,6 +21,17 @@ void MissingSiteDetector::compare(const ProbedSiteIndex& index, const std::strin
   }
 }
 
+void MissingSiteDetector::add_new_sites(const ProbedSiteIndex& index, const std::string& region,
+                                        const HostFilter& hosts) {
+  const auto is_served = [&hosts](const std::string& pattern) { return hosts.may_contain(pattern); };
+  for (const health::SiteProbeSettings& site : index.sites()) {
+    if (last_.size() >= kMaxListed) break;
+    if (site.may_be_served_from(region) && std::ranges::none_of(site.patterns, is_served) &&
+        last_.insert(site.name).second)
+      confirmed_.push_back(site.name);
+  }
+}
+
 void MissingSiteDetector::append_faults(const std::string& address,
                                         std::vector<wire::AddressFault>& to) const {
   constexpr wire::AddressFaultState kFailing = wire::AddressFaultState::kFailing;

@@ -23,6 +23,9 @@ class MissingSiteDetector {
   // A site counts once two consecutive filters lack it, because the observer may get a version first.
   void compare(const ProbedSiteIndex& index, const std::string& region, const HostFilter& hosts,
                bool is_detached);
+  // Counts at once the sites of which a detached edge's last filter has no host. They have no clients there
+  // yet.
+  void add_new_sites(const ProbedSiteIndex& index, const std::string& region, const HostFilter& hosts);
   bool lacks_any_site() const { return !last_.empty(); }
   void append_faults(const std::string& address, std::vector<wire::AddressFault>& to) const;
 

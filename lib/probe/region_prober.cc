@@ -67,6 +67,8 @@ void RegionProber::set_urls(std::vector<std::string> urls, const std::set<std::s
                                    [&](const auto& target) { return target && target->urls == group; });
     targets_.push_back(kept != before.end() ? std::move(*kept) : make_probe_target(std::move(group)));
     targets_.back()->probes.set_rules(context_.rules);
+    // The configuration may have new sites, which only a large probe can find missing.
+    targets_.back()->small_left = 0;
     targets_.back()->is_required = required.contains(targets_.back()->urls.front());
   }
 }

@@ -40,6 +40,9 @@ void SiteFaultMonitor::configure(std::shared_ptr<const ProbedSiteIndex> director
     const health::SiteProbeSettings& site = *directory_->find_by_host_hash(host_hash);
     check->reconfigure(site, directory_->urls_serving_site(site, region_));
   }
+  for (auto& [url, endpoint] : endpoints_) {
+    if (endpoint.frozen_hosts) endpoint.missing.add_new_sites(*directory_, region_, *endpoint.frozen_hosts);
+  }
 }
 
 bool SiteFaultMonitor::on_probe_response(const std::string& url, const wire::EdgeHealthHeader& condition,
@@ -50,6 +53,7 @@ bool SiteFaultMonitor::on_probe_response(const std::string& url, const wire::Edg
         std::make_unique<CertificateComparison>(context_, directory_, region_, url, changed_);
   if (endpoint.certificates != nullptr) endpoint.certificates->on_probe_response(condition);
   if (hosts) endpoint.missing.compare(*directory_, region_, *hosts, condition.is_detached);
+  if (hosts || !condition.is_detached) endpoint.frozen_hosts = condition.is_detached ? hosts : std::nullopt;
   std::erase_if(checks_, [](const auto& each) { return !each.second->expire_suspect_urls(); });
   for (const std::uint64_t host_hash : condition.failing_sites) mark_site_suspect(host_hash, url);
   // An edge that has lost its network may have no clients whose errors it could report.
@@ -57,7 +61,7 @@ bool SiteFaultMonitor::on_probe_response(const std::string& url, const wire::Edg
   for (const health::SiteProbeSettings& site : std::span(directory_->sites()).first(suspects)) {
     if (!site.host_hashes.empty()) mark_site_suspect(site.host_hashes.front(), url);
   }
-  return endpoint.missing.lacks_any_site();
+  return endpoint.missing.lacks_any_site() || (condition.is_detached && !endpoint.frozen_hosts);
 }
 
 // Returns true if another site check can be added. If kMaxChecked checks are running, first tries to evict

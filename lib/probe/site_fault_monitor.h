@@ -33,8 +33,8 @@ class SiteFaultMonitor {
   SiteFaultMonitor& operator=(const SiteFaultMonitor&) = delete;
 
   void configure(std::shared_ptr<const ProbedSiteIndex> directory, const std::vector<std::string>& urls);
-  // Handles an edge's response to a regular health probe. Returns true if the edge lacks a site, so that its
-  // hosts should be fetched again soon.
+  // Handles an edge's response to a regular health probe. Returns true if the edge's hosts should be fetched
+  // again soon, because it lacks a site or will lack the next one.
   bool on_probe_response(const std::string& url, const wire::EdgeHealthHeader& condition,
                          const std::optional<HostFilter>& hosts);
   std::vector<wire::AddressFault> faults() const;
@@ -43,6 +43,7 @@ class SiteFaultMonitor {
   // Probe state of one edge URL that has responded to a health probe.
   struct Endpoint {
     MissingSiteDetector missing;
+    std::optional<HostFilter> frozen_hosts;               // of an edge that gets no configuration
     std::unique_ptr<CertificateComparison> certificates;  // nullptr for plain HTTP
   };
   bool try_free_site_check_slot();

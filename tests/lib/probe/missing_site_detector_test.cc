@@ -57,5 +57,22 @@ TEST(MissingSiteDetector, FindsTheDrawnGapsAmongTenThousandSites) {
   }
 }
 
+TEST(MissingSiteDetector, ADetachedEdgeLacksANewSiteAtOnceButKeepsASiteWithANewHost) {
+  ProbedSiteIndex::Sites sites(2);
+  sites[0].name = "shop";
+  sites[0].patterns = {"shop.test", "www.shop.test"};
+  sites[1].name = "blog";
+  sites[1].patterns = {"blog.test"};
+  const ProbedSiteIndex index(std::make_shared<const ProbedSiteIndex::Sites>(sites), {});
+  HostFilter hosts;
+  hosts.add("shop.test");
+  MissingSiteDetector detector;
+  for (int i = 0; i < 2; ++i) detector.add_new_sites(index, "eu", hosts);
+  std::vector<wire::AddressFault> faults;
+  detector.append_faults("192.0.2.1", faults);
+  ASSERT_EQ(faults.size(), 1U);
+  EXPECT_EQ(faults.front().site, "blog");
+}
+
 }  // namespace
 }  // namespace meridian::probe
