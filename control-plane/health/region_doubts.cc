@@ -5,17 +5,16 @@
 namespace meridian::control {
 
 bool RegionDoubts::are_only_impaired_observers_failing(std::string_view region) const {
-  bool is_reached = false;
   for (const ProbeResultWithObserver& each : reports_.observations_of(region)) {
     const wire::HealthObservation& seen = *each.observation;
     const bool is_clean = !seen.shows_failure() && seen.worse_ports.empty() && seen.paths &&
                           std::ranges::max(*seen.paths) == wire::PathState::kSteady;
-    if (!is_clean && (each.is_inside() ||
-                      !(is_isolated(*each.report) || clients_.do_most_suffer(each.report->region, {}))))
+    if (!is_clean &&
+        (each.is_inside() || !(dead_.contains(each.report->region) || is_isolated(*each.report) ||
+                               clients_.do_most_suffer(each.report->region, {}))))
       return false;
-    is_reached = is_reached || (is_clean && !each.is_inside());
   }
-  return is_reached && are_served(clients_.at(region, {})) && clients_.failing_ports(region).empty();
+  return are_served(clients_.at(region, {})) && clients_.failing_ports(region).empty();
 }
 
 std::string RegionDoubts::find_lack_of_evidence(std::string_view region) const {

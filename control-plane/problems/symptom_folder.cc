@@ -254,6 +254,7 @@ void SymptomFolder::fold_symptoms(std::vector<FleetProblem>& problems, const Ori
   const ProblemKinds origin_failures = {kOriginNotResolved, kOriginCertificateInvalid, kOriginUnreachable,
                                         kAppErrors};
   pass.fold_by({kOriginDegraded}, origin_failures, subject_keys);
+  pass.fold_by({kOriginDegraded}, {kRegionDead, kRegionIll}, region_keys);
   pass.fold_by({kSiteErrors, kCheckFailed, kSiteUncacheable, kAddressFailing}, origin_failures, site_keys);
   // Errors of an origin reach the clients of every region, also through a shield in another one.
   pass.fold_by({kRegionErrors}, origin_failures, fleet_keys);

@@ -64,6 +64,19 @@ TEST(FaultAttribution, AnOldReportDoesNotDefendTheOriginsRegionAgainstRefusedCon
   }
 }
 
+TEST(FaultAttribution, AnObserverWithAKnownFaultRaisesNoDoubtAboutARegionThatServesItsClients) {
+  for (const Rating rating : {Rating::kIsolated, Rating::kGood}) {
+    for (const bool is_dead : {false, true}) {
+      std::vector reports = {rated_edge("eu", Rating::kGood, {probe_of("us", Path::kFailing)}),
+                             rated_edge("us", rating, {probe_of("eu", Path::kFailing)})};
+      reports[0].client_ports = {{443, {Path::kSteady}}};
+      const HealthVoteCounter counter(
+          reports, is_dead ? HealthVoteCounter::Regions{"us"} : HealthVoteCounter::Regions());
+      EXPECT_EQ(counter.tally_votes_on_region("eu").doubt.empty(), is_dead || rating == Rating::kIsolated);
+    }
+  }
+}
+
 TEST(FaultAttribution, ANameServerThatReachesOnlyOneRegionNeedsAnOrigin) {
   for (const Rating rating : {Rating::kIsolated, Rating::kUnknown, Rating::kGood}) {
     const wire::ObserverHealthReport view{

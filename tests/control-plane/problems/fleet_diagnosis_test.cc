@@ -135,6 +135,15 @@ TEST_F(ProblemListTest, DeadRegionExplainsItsSilentEdgesAndFailedChecks) {
   EXPECT_EQ(listed(), (Listing{"critical region-dead eu", "warning edges-gone ap"}));
 }
 
+TEST_F(ProblemListTest, BadPathFromADeadRegionDoesNotBlameTheOrigin) {
+  const wire::ObservedProblem degraded = {"origin-degraded", "", "", "http://app", "Packets are lost.", 0};
+  add_edge("fra-1", "eu", {degraded});
+  add_node_problem(wire::ProblemKind::kRegionDead, "eu");
+  EXPECT_EQ(listed(), Listing{"critical region-dead eu"});
+  add_edge("nyc-1", "us", {degraded});
+  EXPECT_EQ(listed(), (Listing{"critical region-dead eu", "warning origin-degraded http://app"}));
+}
+
 TEST_F(ProblemListTest, RepairOfARegionOpensNoOtherProblem) {
   add_edge("nyc-1", "us", {{"region-unreachable", "", "eu", "eu", "Refused.", 0}});
   add_node_problem(wire::ProblemKind::kRegionDead, "eu");
