@@ -226,8 +226,9 @@ void RegionHealthMonitor::count_health_votes() {
   own_.count_votes(observer_reports, regions_, now_ms);
   observer_->withhold_from_neighbours(own_.refuted_regions());
   accept_leader_verdicts();
-  if (is_leader_reachable) {
-    if (does_leader_know_more()) own_.apply_leader_verdicts(leader_.accepted());
+  // A current leader may have just started too, so only the reports that it relays count.
+  if (is_leader_reachable && does_leader_know_more()) {
+    own_.apply_leader_verdicts(leader_.accepted());
     startup_ = {};
   }
   if (!is_leader_reachable || count_living_regions(verdicts_from_votes()) == 0) own_.confirm_recoveries();

@@ -113,6 +113,7 @@ void LocalHealthVerdicts::confirm_recoveries() {
 bool LocalHealthVerdicts::disputes(const wire::RegionHealthVerdict& verdict) const {
   const auto found = tallies_.find(verdict.region);
   if (found == tallies_.end()) return false;
+  if (verdict.state == RegionHealthState::kDead && verdict.region == cut_off_region_) return false;
   const VoteTally& count = found->second;
   if (count.votes.empty() && count.abstain.empty()) return false;
   if (count.state != RegionHealthState::kUp) return !hysteresis_.is_beyond_doubt(verdict.region);
@@ -168,6 +169,20 @@ bool LocalHealthVerdicts::update_and_check_votes(const VoteTally& all, const Vot
   return !reduced.is_inconclusive || now_ms - known.failed_ms < kDoubtMs;
 }
 
+void LocalHealthVerdicts::track_isolation(const ObserverReport& self, const ClientExperience& clients,
+                                          std::int64_t now_ms) {
+  constexpr std::int64_t kReconnectMs = 10'000;
+  const auto is_reached = [&](const wire::HealthObservation& each) {
+    return each.region != self.region && path_state(each, {}) != wire::PathState::kFailing;
+  };
+  if (is_isolated(self) && clients.has_lost_origins(self.region) &&
+      std::ranges::none_of(self.observations, is_reached)) {
+    cut_off_region_ = self.region;
+    cut_off_ms_ = now_ms;
+  }
+  if (now_ms - cut_off_ms_ > kReconnectMs) cut_off_region_.clear();
+}
+
 bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> observer_reports,
                                       std::span<const std::string> regions, std::int64_t now_ms) {
   const std::set<std::string, std::less<>> names(regions.begin(), regions.end());
@@ -179,6 +194,7 @@ bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> observer_r
     if (known.verdict.state == RegionHealthState::kDead && !known.is_overruled) dead.insert(region);
   }
   const HealthVoteCounter poll(observer_reports, std::move(dead));
+  if (!observer_reports.empty()) track_isolation(observer_reports.front(), poll.clients(), now_ms);
   for (const std::string& region : names) {
     VoteTally count = tally(poll, region);
     if (!observer_reports.empty() && may_miss_reports(observer_reports.front(), region))

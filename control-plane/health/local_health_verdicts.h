@@ -51,6 +51,7 @@ class LocalHealthVerdicts {
   std::vector<wire::RegionHealthVerdict> merge_with_leader_verdicts(
       std::span<const wire::RegionHealthVerdict> leaders, bool is_leader_reachable) const;
   // Returns true if the last count had reports on the region, and has not found the verdict's failures.
+  // A name server that has just been cut off together with the region has seen its death in that way.
   bool disputes(const wire::RegionHealthVerdict& verdict) const;
   // Returns the regions whose failed probes the last count has dismissed, because their clients are served.
   std::set<std::string> refuted_regions() const;
@@ -72,6 +73,7 @@ class LocalHealthVerdicts {
   static bool update_and_check_votes(const VoteTally& all, const VoteTally& reduced, std::int64_t now_ms,
                                      RegionRecord& known);
   VoteTally tally(const HealthVoteCounter& poll, const std::string& region);
+  void track_isolation(const ObserverReport& self, const ClientExperience& clients, std::int64_t now_ms);
   void import_faults(const wire::RegionHealthVerdict& verdict);
   static void drop_unconfirmed_faults(std::span<const wire::RegionHealthVerdict> leaders,
                                       RegionRecord& known);
@@ -80,6 +82,9 @@ class LocalHealthVerdicts {
   std::map<std::string, VoteTally> tallies_;  // of the last count, by region
   // Whether an observer that may be inside a region has seen it fail since it last had no verdict.
   std::map<std::string, bool> seen_inside_;
+  // The name server's own region, from when both have lost the origins until the leader can be heard again.
+  std::string cut_off_region_;
+  std::int64_t cut_off_ms_ = kLongAgoMs;
   std::set<std::string> recovered_;  // see confirm_recoveries()
   std::map<std::string, RegionRecord, std::less<>> known_;
 };

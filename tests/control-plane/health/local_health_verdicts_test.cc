@@ -22,5 +22,29 @@ TEST(LocalHealthVerdicts, AConfirmedRecoveryOutlastsTheLeadersOldVerdictButNotAN
   EXPECT_EQ(own.merge_with_leader_verdicts(leaders, true), leaders);
 }
 
+TEST(LocalHealthVerdicts, ANameServerThatWasCutOffWithItsRegionAcceptsTheLeadersVerdictOnIt) {
+  using enum wire::RegionHealthState;
+  const auto make_reports = [](bool is_cut_off, bool is_edge_cut_off) {
+    const auto make = [](const std::string& name, bool is_cut) {
+      ObserverReport report{name, "us", true, false, {{"eu", is_cut ? kDead : kUp, ""}}, name == "edge"};
+      report.connectivity.emplace().fill(is_cut ? wire::Connectivity::kIsolated : wire::Connectivity::kGood);
+      return report;
+    };
+    std::vector reports = {make("ns", is_cut_off), make("edge", is_edge_cut_off)};
+    reports.front().observations.push_back({"us", kUp, ""});
+    return reports;
+  };
+  const std::vector<std::string> regions = {"eu", "us"};
+  for (const bool is_edge_cut_off : {false, true}) {
+    LocalHealthVerdicts own;
+    own.count_votes(make_reports(true, is_edge_cut_off), regions, 0);
+    own.count_votes(make_reports(false, false), regions, 3000);
+    EXPECT_EQ(own.disputes({"us", kDead, {}, 0, {}}), !is_edge_cut_off);
+    EXPECT_TRUE(own.disputes({"eu", kDead, {}, 0, {}}));
+    own.count_votes(make_reports(false, false), regions, 20'000);
+    EXPECT_TRUE(own.disputes({"us", kDead, {}, 0, {}}));
+  }
+}
+
 }  // namespace
 }  // namespace meridian::control
