@@ -28,7 +28,10 @@ OriginFault describe_response_fault(const upstream::TargetEvidence::Responses& a
 }  // namespace
 
 void OriginResponseWindow::add(const upstream::TargetEvidence::Responses& responses, std::int64_t now_ms) {
-  if (!samples_.empty() && now_ms - samples_.back().at_ms >= (fault_ ? kFaultIdleMs : kIdleMs))
+  // Abandoned requests may have been long polls, so they alone keep no fault through a long pause.
+  const upstream::TargetEvidence::Responses before = sum();
+  const bool is_certain = fault_ && before.server_errors + before.unanswered > 0;
+  if (!samples_.empty() && now_ms - samples_.back().at_ms >= (is_certain ? kFaultIdleMs : kIdleMs))
     samples_.clear();
   if (samples_.empty()) first_failure_ms_ = now_ms;
   if (count_origin_requests(responses) > 0) {

@@ -17,7 +17,7 @@ class OriginResponseWindow {
   static constexpr std::uint64_t kMinResponses = 4;
   // Time from the first failure to the earliest diagnosis, so that a short burst is outweighed.
   static constexpr std::int64_t kMinAgeMs = 5000;
-  // Time without any response after which the window is emptied, with and without a fault.
+  // Time without any response after which the window is emptied, with and without a certain fault.
   static constexpr std::int64_t kFaultIdleMs = 1'800'000;
   static constexpr std::int64_t kIdleMs = 60'000;
 
