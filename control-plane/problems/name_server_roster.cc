@@ -37,6 +37,8 @@ void add_old_geo_files(const std::string& server, const wire::NameServerReport& 
   }
 }
 
+constexpr std::string_view kLocalDrainCause = "The region was drained without the control plane.";
+
 void add_local_drains(const std::string& server, const wire::NameServerReport& report,
                       std::vector<FleetProblem>& problems) {
   for (const std::string& region : report.drains) {
@@ -45,7 +47,7 @@ void add_local_drains(const std::string& server, const wire::NameServerReport& r
     });
     if (same == problems.end())
       same = problems.insert(same, make_fleet_problem(wire::ProblemKind::kRegionWithheld, region,
-                                                      "The region was drained without the control plane."));
+                                                      std::string(kLocalDrainCause)));
     same->regions = {region};
     same->add_detail("The name server " + server + " drains it.");
   }
@@ -181,6 +183,16 @@ std::vector<NameServerStatus> NameServerRoster::list_by_heartbeats(std::vector<F
       server.state = NameServerState::kDead;
       server.since_ms = std::max(server.since_ms, process.heard_wall_ms);
     }
+  }
+  for (FleetProblem& problem : problems) {
+    const auto lacks_drain = [&](const auto& each) {
+      return !is_silent(each.second, now_ms) &&
+             std::ranges::count(each.second.report.drains, problem.subject) == 0;
+    };
+    if (problem.is(wire::ProblemKind::kRegionWithheld) && problem.cause == kLocalDrainCause &&
+        std::ranges::any_of(processes_, lacks_drain))
+      problem.add_detail("Other name servers do not, unless you run `meridian region drain " +
+                         problem.subject + "`.");
   }
   return servers;
 }

@@ -109,12 +109,14 @@ std::string format_status_regions(const wire::Json& overview) {
         count_in(edges, "up") + count_in(edges, "late") + count_in(edges, "draining");
     const std::uint64_t joined = reporting + count_in(edges, "unreachable");
     const std::string health = json_member_text(region, "health");
+    const double requests = figure_in(&region, "requests_per_s");
+    // Maintenance must not start while clients still arrive.
+    const char* const drain = requests > 0 ? "draining" : "drained";
     const std::string state = health == "dead" || health == "ill"    ? health
                               : joined == 0                          ? "no edges"
                               : reporting == 0                       ? "silent"
-                              : region.find("drained_by") != nullptr ? "drained"
+                              : region.find("drained_by") != nullptr ? drain
                                                                      : "up";
-    const double requests = figure_in(&region, "requests_per_s");
     rows.push_back({json_member_text(region, "region"), state,
                     std::to_string(reporting) + " of " + std::to_string(joined),
                     format_request_rate(requests),

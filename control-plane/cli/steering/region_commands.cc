@@ -201,6 +201,13 @@ Result<void> drain_region(ApiSession& session, const CliOptions& options) {
   if (options.force) writer.key("force").boolean(true);
   writer.end_object();
   const auto answer = session.request_json("PUT", drain_path(options), body);
+  if (!answer && answer.error().code != ErrorCode::kInvalid) {
+    Error error = answer.error();
+    if (error.context.ends_with('.')) error.context.pop_back();
+    error.context +=
+        "; without the control plane, run `meridian-dns --drain " + options.region + "` on every name server";
+    return Failure(std::move(error));
+  }
   if (!answer) return Failure(answer.error());
   const std::string until = since_text(*answer, "until_ms");
   print(options.json ? answer->to_text() + "\n"

@@ -278,6 +278,20 @@ class NameServerRosterTest : public testing::Test {
   NameServerRoster roster_{5000};
 };
 
+TEST_F(NameServerRosterTest, ALocalDrainThatOtherServersLackSaysSo) {
+  for (const bool is_everywhere : {false, true}) {
+    wire::NameServerReport first{"a", {"192.0.2.1"}, {}}, second{"b", {"192.0.2.2"}, {}};
+    first.drains = {"eu"};
+    if (is_everywhere) second.drains = {"eu"};
+    roster_.record_heartbeat("10.0.0.1", first, 0, 0);
+    roster_.record_heartbeat("10.0.0.2", second, 0, 0);
+    std::vector<FleetProblem> problems;
+    roster_.evaluate(problems, 0);
+    ASSERT_EQ(problems.size(), 1U);
+    EXPECT_EQ(problems[0].detail.find("meridian region drain eu") == std::string::npos, is_everywhere);
+  }
+}
+
 TEST_F(NameServerRosterTest, SilentServersAreDeadUntilTheyAreRetired) {
   EXPECT_EQ(evaluated(0), (Listing{"ns1 unknown", "ns2 unknown"}));
   heartbeat("a", "192.0.2.1", 1000);
