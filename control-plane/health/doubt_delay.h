@@ -12,7 +12,7 @@ enum class VoteClarity : std::uint8_t {
   kWorks,
   kInDoubt,
   kHasFailed,     // only older probes show the failure, which may keep a verdict, but starts none
-  kFailsUnheard,  // the target's edges are not heard, and the only witness has lost other targets too
+  kFailsUnheard,  // the only witness may be the one that is cut off, and the proof of that is slow
   kFailsPartly,   // one location finds loss or delay, and the evidence about its own network is statistical
   kFailsAlone,  // one location gets no answer, and the target's observers may be about to say the same of it
   kFails,

@@ -91,9 +91,22 @@ Blame FaultAttribution::attribute(const ProbeResultWithObserver& failure, ProbeS
   const Blame blame = compare_networks(failure, scope);
   if (clients == PathState::kUnknown || blame == Blame::kTarget || failure.is_inside()) return blame;
   // The clients of the target suffer, and those of the observer do not.
-  return serves_clients(*failure.report, scope) || vouches_for_unheard_edges(*failure.report, reports_)
+  return serves_clients(*failure.report, scope) || vouches_for_unheard_edges(*failure.report, reports_) ||
+                 is_closed_from_outside(failure, scope)
              ? Blame::kTarget
              : blame;
+}
+
+// Returns true if neither probes nor clients get in, while the target's own probes reach the observer's region.
+// The observer may have lost the origins by the same fault.
+bool FaultAttribution::is_closed_from_outside(const ProbeResultWithObserver& failure, ProbeScope scope) const {
+  const std::string& target = failure.observation->region;
+  return clients_.at(target, scope) == PathState::kFailing &&
+         path_state(*failure.observation, scope) == PathState::kFailing &&
+         is_reached_by_others(target, failure.report->region, scope) != true &&
+         std::ranges::any_of(reports_.observations_of(failure.report->region), [&](const auto& each) {
+           return each.report->region == target && path_state(*each.observation, scope) == PathState::kSteady;
+         });
 }
 
 // Returns true if the observer's region serves its own clients on the scope's port and family.
@@ -313,6 +326,10 @@ bool FaultAttribution::may_be_cut_off(const ProbeResultWithObserver& failure, Pr
     misses_others = misses_others || (!is_reached && !is_explained);
   }
   return misses_others;
+}
+
+bool FaultAttribution::may_be_closed(std::string_view region) const {
+  return is_reached_by_others(region, {}, {}) == false && !are_served(clients_.at(region, {}));
 }
 
 bool FaultAttribution::may_object(std::string_view region, ProbeScope scope) const {

@@ -33,6 +33,8 @@ class FaultAttribution {
   // Returns true if the target's edges are not heard, and the observer has lost all other regions or the
   // origins too.
   bool may_be_cut_off(const ProbeResultWithObserver& failure, ProbeScope scope) const;
+  // Returns true if most probes from outside the region fail, and no clients refute them.
+  bool may_be_closed(std::string_view region) const;
   // Returns true if the region's own observers may yet show that a failure is not its fault.
   bool may_object(std::string_view region, ProbeScope scope) const;
 
@@ -46,6 +48,7 @@ class FaultAttribution {
   };
   Blame compare_networks(const ProbeResultWithObserver& failure, ProbeScope scope) const;
   bool serves_clients(const ObserverReport& observer, ProbeScope scope) const;
+  bool is_closed_from_outside(const ProbeResultWithObserver& failure, ProbeScope scope) const;
   bool has_exited(std::string_view region) const;
   bool is_blind(const ObserverReport& observer, ProbeScope scope) const;
   Defence hear_target(const ProbeResultWithObserver& failure, ProbeScope scope) const;

@@ -138,6 +138,9 @@ VoteClarity HealthVoteCounter::clarity_of_failure(const Ballot& decision, bool i
                                                   ProbeScope scope) const {
   const wire::HealthObservation& seen = *decision.source.observation;
   const wire::PathState path = path_state(seen, scope);
+  // The observer may have compared the site with its own region, which may be about to be found closed.
+  if (decision.is_site_error && attribution_.may_be_closed(decision.source.report->region))
+    return VoteClarity::kFailsUnheard;
   if (decision.is_site_error || path == wire::PathState::kSteady) return VoteClarity::kFails;
   if (is_only_vote && !decision.is_answer && attribution_.may_be_cut_off(decision.source, scope))
     return VoteClarity::kFailsUnheard;

@@ -28,18 +28,22 @@ void withhold_failures(const std::set<std::string>& regions, wire::ObserverHealt
   }
 }
 
-// Returns the ports of one edge that serves clients, for neighbours that hear only the region's accusers.
-std::vector<wire::PortPaths> served_ports(const std::string& region,
-                                          const std::vector<GossipingHealthObserver::NodeReport>& edges) {
+// Returns how the clients of one of the region's edges fare, for neighbours that do not hear these edges.
+// Served clients are news only if probes fail, and their report could otherwise outlive the edge.
+std::vector<wire::PortPaths> client_ports_of(const std::string& region, bool do_probes_fail,
+                                             const std::vector<GossipingHealthObserver::NodeReport>& edges) {
   const auto is_served = [](const wire::PortPaths& port) {
     return std::ranges::any_of(port.paths, health::are_served);
   };
+  std::vector<wire::PortPaths> unserved;
   for (const auto& [edge, view, age_ms] : edges) {
-    if (edge.region == region && view.network && !view.has_lost_fetches() && age_ms <= kReachableWithinMs &&
-        std::ranges::any_of(view.network->client_ports, is_served))
-      return view.network->client_ports;
+    if (edge.region != region || !view.network || view.has_lost_fetches() || age_ms > kReachableWithinMs)
+      continue;
+    const std::vector<wire::PortPaths>& ports = view.network->client_ports;
+    if (std::ranges::any_of(ports, is_served)) return do_probes_fail ? ports : std::vector<wire::PortPaths>();
+    if (!ports.empty()) unserved = ports;
   }
-  return {};
+  return unserved;
 }
 
 }  // namespace
@@ -70,7 +74,7 @@ Result<void> GossipingHealthObserver::open_gossip_socket(const SocketAddress& li
       const std::string own = options_.self.region != options_.self.name
                                   ? options_.self.region
                                   : view.network->location.value_or("");
-      if (withheld_.contains(own)) view.network->client_ports = served_ports(own, collect_edge_reports());
+      view.network->client_ports = client_ports_of(own, withheld_.contains(own), collect_edge_reports());
     }
     return view;
   };

@@ -46,6 +46,15 @@ void ClientOracle::update(std::int64_t now_ms) {
     point.fails_evidently.set(fails && (!exemption || is_remembered), now_ms);
     point.works.set(works, now_ms);
     point.works_evidently.set(works && !exemption, now_ms);
+    const auto [best, worst] = truth.paths_from_outside(edge, service);
+    const bool has_clients = truth.connects({fleet_.clients, edge, service.port, service.family});
+    point.has_had_clients = point.has_had_clients || has_clients;
+    // Only the loss of its clients tells a closed region from the others' lost egress.
+    point.is_closed_evidently.set(best == Quality::kFailed && !has_clients && point.has_had_clients &&
+                                      !truth.is_quiet() && evidence.hears_of_clients(edge),
+                                  now_ms);
+    point.has_served_hits =
+        point.has_served_hits && worst == Quality::kGood && truth.has_site(edge, service.site);
     if (exemption) point.last_exemption = exemption;
     point.was_impaired = point.was_impaired || !works;
     point.was_suspect = point.was_suspect || evidence.shows_any_impairment(edge, service);
@@ -66,6 +75,7 @@ void ClientOracle::check(const Answer& answer, std::int64_t now_ms) {
     for (const std::uint16_t port : fleet_.ports) check_failover(answer, edge, port, now_ms);
   }
   if ((answer.edges & ~edges_of_region_[answer.home]).any()) check_move(answer, now_ms);
+  if (schedule_.has_hits) check_loss_of_hits(answer, now_ms);
   if (now_ms >= schedule_.end_ms + kReturnMs && !is_at_home(answer))
     add_violation("never-returned", answer, now_ms);
 }
@@ -120,6 +130,23 @@ void ClientOracle::check_move(const Answer& answer, std::int64_t now_ms) {
     add_violation("moved-without-evidence", answer, now_ms);
   else if (could_stay)
     outcome_.exemptions.insert(Exemption::kOnlyObserversFail);
+}
+
+// An edge without origins still serves its cache, so its clients must not be sent where nobody can connect.
+void ClientOracle::check_loss_of_hits(const Answer& answer, std::int64_t now_ms) {
+  bool has_hits_at_home = false, is_lost = false;
+  for (const HostId edge : fleet_.edges) {
+    bool has_served_hits = true, is_closed = true;
+    for (const std::uint16_t port : fleet_.ports) {
+      has_served_hits = has_served_hits && endpoint(edge, answer, port).has_served_hits;
+      is_closed = is_closed && is_overdue(endpoint(edge, answer, port).is_closed_evidently, now_ms);
+    }
+    if (fleet_.place_of(edge) == answer.home)
+      has_hits_at_home = has_hits_at_home || has_served_hits;
+    else
+      is_lost = is_lost || (answer.edges[edge] && is_closed);
+  }
+  if (has_hits_at_home && is_lost) add_violation("moved-from-hits-to-nothing", answer, now_ms);
 }
 
 void ClientOracle::add_violation(const std::string& kind, const Answer& answer, std::int64_t now_ms) {

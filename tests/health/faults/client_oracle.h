@@ -47,6 +47,9 @@ class ClientOracle {
   struct Endpoint {
     Quality quality = Quality::kGood;
     Condition fails, fails_evidently, works, works_evidently;
+    Condition is_closed_evidently;
+    bool has_had_clients = false;
+    bool has_served_hits = true;  // at all times, to clients and to the observers in other places
     std::optional<Exemption> last_exemption;
     bool was_impaired = false;
     bool was_suspect = false;  // some program could have noticed an impairment
@@ -58,6 +61,7 @@ class ClientOracle {
   const Endpoint& endpoint(HostId edge, const Answer& answer, std::uint16_t port) const;
   void check_failover(const Answer& answer, HostId edge, std::uint16_t port, std::int64_t now_ms);
   void check_move(const Answer& answer, std::int64_t now_ms);
+  void check_loss_of_hits(const Answer& answer, std::int64_t now_ms);
   void add_violation(const std::string& kind, const Answer& answer, std::int64_t now_ms);
 
   const Schedule& schedule_;

@@ -34,6 +34,8 @@ class AvailableEvidence {
   std::optional<Exemption> exemption(HostId edge, const Service& service) const;
   // Returns true if the edge is heard, or serves an observer that is.
   bool has_witness_of_service(HostId edge, const Service& service) const;
+  // Returns true if the edge is heard, or a name server beside it that it answers.
+  bool hears_of_clients(HostId edge) const;
   // Returns true if any program, heard or not, could measure an impairment of this edge.
   bool shows_any_impairment(HostId edge, const Service& service) const;
 

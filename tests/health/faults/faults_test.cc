@@ -55,6 +55,19 @@ bool serves_only_hits(const Schedule& schedule) {
                              [&](HostId edge) { return truth.origin_fetch(edge) != Quality::kFailed; });
 }
 
+// Returns true if no edge serves misses any longer, but some still serve their caches, and others nothing.
+bool has_only_hits_left(const Schedule& schedule) {
+  const GroundTruth truth(schedule, schedule.end_ms - 1);
+  const Topology& fleet = schedule.fleet;
+  const Service service{.port = fleet.ports.front()};
+  std::set<Quality> paths;
+  for (const HostId edge : fleet.edges) {
+    if (truth.request(fleet.clients, edge, service) != Quality::kFailed) return false;
+    paths.insert(truth.paths_from_outside(edge, service).second);
+  }
+  return schedule.has_hits && paths.contains(Quality::kGood) && paths.contains(Quality::kFailed);
+}
+
 Schedule draw_schedule_without_hits(std::uint64_t seed) {
   Schedule schedule = draw_schedule(seed);
   schedule.has_hits = false;
@@ -105,6 +118,12 @@ TEST(GeneratedFaults, ClientsLeaveFlappingAddresses) {
 TEST(GeneratedFaults, CacheHitsDoNotHideFailingMisses) {
   EXPECT_EQ(search({.from = 400'000'000, .schedules = 20, .accepts = serves_only_hits}), 0U);
   for (const std::uint64_t seed : {400'002'880U, 400'003'237U, 400'007'044U})
+    EXPECT_EQ(search({.from = seed, .schedules = 1}), 0U);
+}
+
+TEST(GeneratedFaults, ClientsKeepTheirHitsIfTheOriginsRegionIsClosed) {
+  EXPECT_EQ(search({.from = 610'000'000, .schedules = 20, .accepts = has_only_hits_left}), 0U);
+  for (const std::uint64_t seed : {610'059'523U, 610'063'758U, 615'017'993U, 615'040'662U})
     EXPECT_EQ(search({.from = seed, .schedules = 1}), 0U);
 }
 
@@ -164,11 +183,13 @@ int main(int argc, char** argv) {
       options.accepts = meridian::faults::is_hard;
     } else if (flag == "--only-hits") {
       options.accepts = meridian::faults::serves_only_hits;
+    } else if (flag == "--last-hits") {
+      options.accepts = meridian::faults::has_only_hits_left;
     } else if (numbers.contains(flag) && i + 1 < argc) {
       *numbers.at(flag) = std::strtoull(argv[++i], nullptr, 10);
     } else {
       std::cerr << "usage: faults_test [--seed N | --schedules N [--from N] [--examples N] [--until-found] "
-                   "[--hard | --only-hits]] [--flapping | --successive | --no-hits] [--timing N]\n";
+                   "[--hard | --only-hits | --last-hits]] [--flapping | --successive | --no-hits] [--timing N]\n";
       return 2;
     }
   }

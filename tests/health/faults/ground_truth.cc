@@ -50,6 +50,17 @@ Quality GroundTruth::request(HostId from, HostId edge, const Service& service) c
   return std::max(exchange({from, edge, service.port, service.family}), origin_fetch(edge));
 }
 
+std::pair<Quality, Quality> GroundTruth::paths_from_outside(HostId edge, const Service& service) const {
+  Quality best = exchange({fleet_.clients, edge, service.port, service.family}), worst = best;
+  for (HostId observer = 0; observer < fleet_.control_nodes.front(); ++observer) {
+    if (fleet_.place_of(observer) == fleet_.place_of(edge)) continue;
+    const Quality path = exchange({observer, edge, service.port, service.family});
+    best = std::min(best, path);
+    worst = std::max(worst, path);
+  }
+  return {best, worst};
+}
+
 bool GroundTruth::has_quorum(HostId node) const {
   std::size_t reached = 0;
   for (const HostId other : fleet_.control_nodes) {

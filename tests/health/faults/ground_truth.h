@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "tests/health/faults/schedule.h"
 
@@ -35,6 +36,8 @@ class GroundTruth {
   // Grades a cache miss. An edge that cannot connect to the origin uses a relay in another region.
   Quality origin_fetch(HostId edge) const;
   Quality request(HostId from, HostId edge, const Service& service) const;
+  // Returns the best and the worst path to the edge from clients, and from the observers in other places.
+  std::pair<Quality, Quality> paths_from_outside(HostId edge, const Service& service) const;
   // Returns true if the node is in a majority of etcd servers, which run beside the control nodes.
   bool has_quorum(HostId node) const;
   // Returns true if the host's requests reach a node that has a quorum.
