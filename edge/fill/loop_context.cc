@@ -10,7 +10,6 @@
 #include "edge/limits/rate_limit_leases.h"
 #include "edge/limits/worker_memory_guard.h"
 #include "edge/store/stored_object.h"
-#include "lib/net/resolver/known_addresses.h"
 #include "origin/upstream/buffering/spool_disk.h"
 
 namespace meridian::edge {
@@ -20,8 +19,8 @@ std::unique_ptr<Resolver> make_resolver(EventLoop& loop, const config::ResolverC
                                         const SharedWorkerState& shared) {
   Resolver::Options options = config::to_resolver_options(config);
   options.on_lookup = shared.on_lookup;
-  return shared.known_addresses == nullptr ? Resolver::create(loop, options)
-                                           : create_sharing_resolver(loop, options, *shared.known_addresses);
+  options.known_addresses = shared.known_addresses;
+  return Resolver::create(loop, options);
 }
 
 // Each worker writes bodies to its own file, because the kernel locks a file for every write and every hole.

@@ -1,12 +1,17 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "lib/base/logger.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/net/resolver/known_addresses.h"
 
 namespace meridian::edge {
+
+// The file's format: a JSON array of {"name","found_as","expiry_ms","addresses"}; "services" has SRV records.
+std::string serialize_known_addresses(const KnownAddresses::Answers& answers);
+[[nodiscard]] Result<KnownAddresses::Answers> parse_known_addresses(std::string_view text);
 
 // Keeps the origins' addresses in a file, so that an edge reaches them after a start during a DNS outage.
 // Loads the file when it is created. Main thread only.

@@ -18,7 +18,8 @@ Result<void> OriginProber::start(const config::ResolverConfig& config) {
   loop_ = *std::move(loop);
   Resolver::Options options = config::to_resolver_options(config);
   options.on_lookup = [this](const Resolver::LookupOutcome& lookup) { lookups_.record_lookup(lookup); };
-  resolver_ = create_sharing_resolver(*loop_, options, known_);
+  options.known_addresses = &known_;
+  resolver_ = Resolver::create(*loop_, options);
   prober_ = std::make_unique<upstream::HealthProber>(*loop_, *resolver_, *health_registry_, logger_);
   thread_.start("origin-probes", *loop_);
   return {};

@@ -5,6 +5,10 @@
 
 namespace meridian {
 
+std::int64_t KnownAddresses::Answer::stale_since_ms(const EventLoop& loop) const {
+  return loop.now_ms() - std::max<std::int64_t>(loop.wall_ms() - expiry_ms, 0);
+}
+
 std::optional<KnownAddresses::Answer> KnownAddresses::find(const std::string& name) const {
   const MutexLock lock(mutex_);
   const auto found = answers_.find(name);
@@ -19,7 +23,8 @@ void KnownAddresses::store(const std::string& name, Answer answer) {
         std::ranges::min_element(answers_, {}, [](const auto& each) { return each.second.expiry_ms; }));
   Answer& known = answers_[name];
   has_changed_ = has_changed_ || known.expiry_ms / kHourMs < answer.expiry_ms / kHourMs ||
-                 !std::ranges::is_permutation(known.addresses, answer.addresses);
+                 !std::ranges::is_permutation(known.addresses, answer.addresses) ||
+                 !std::ranges::is_permutation(known.services, answer.services);
   known = std::move(answer);
 }
 

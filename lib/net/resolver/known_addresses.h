@@ -2,12 +2,13 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "lib/base/mutex.h"
+#include "lib/net/loop/event_loop.h"
+#include "lib/net/resolver/service_records.h"
 #include "lib/net/socket/connect.h"
 
 namespace meridian {
@@ -19,8 +20,12 @@ class KnownAddresses {
  public:
   struct Answer {
     std::vector<SocketAddress> addresses;
-    std::string found_as;        // the fully qualified name
-    std::int64_t expiry_ms = 0;  // the Unix time at which the TTL ends
+    std::string found_as;                      // the fully qualified name
+    std::int64_t expiry_ms = 0;                // the Unix time at which the TTL ends
+    std::vector<ServiceRecord> services = {};  // in place of `addresses` for an SRV name
+
+    // Returns the end of the TTL on the loop's clock, or the present if it is still to come.
+    std::int64_t stale_since_ms(const EventLoop& loop) const;
   };
   using Answers = std::map<std::string, Answer>;
 
@@ -37,9 +42,5 @@ class KnownAddresses {
   Answers answers_ GUARDED_BY(mutex_);
   bool has_changed_ GUARDED_BY(mutex_) = false;
 };
-
-// Like Resolver::create(), but the resolver shares its answers through `known`, which must outlive it.
-std::unique_ptr<Resolver> create_sharing_resolver(EventLoop& loop, const Resolver::Options& options,
-                                                  KnownAddresses& known);
 
 }  // namespace meridian

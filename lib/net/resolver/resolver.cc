@@ -89,10 +89,9 @@ const DnsAnswer& worse_answer(const Entry& entry) {
 
 class DnsResolver final : public Resolver {
  public:
-  DnsResolver(EventLoop& loop, const Options& options, KnownAddresses* known)
+  DnsResolver(EventLoop& loop, const Options& options)
       : loop_(loop),
         options_(options),
-        known_(known),
         hosts_(options.hosts_file),
         dns_(loop, {options.nameserver, options.resolv_conf, options.timeout_ms}),
         services_(loop, dns_, *this, options_) {}
@@ -129,7 +128,7 @@ class DnsResolver final : public Resolver {
 
   EventLoop& loop_;
   const Options options_;
-  KnownAddresses* const known_;  // nullptr if the resolver shares no answers
+  KnownAddresses* const known_ = options_.known_addresses;
   HostsFile hosts_;
   std::unordered_map<std::string, std::unique_ptr<Entry>> entries_;
   DnsClient dns_;
@@ -226,8 +225,7 @@ bool DnsResolver::answer_from_cache(const Entry& entry, std::uint16_t port, cons
 void DnsResolver::adopt_newer_addresses(Entry& entry) const {
   std::optional<KnownAddresses::Answer> answer = known_ == nullptr ? std::nullopt : known_->find(entry.name);
   if (!answer) return;
-  const std::int64_t expiry_ms =
-      loop_.now_ms() - std::max<std::int64_t>(loop_.wall_ms() - answer->expiry_ms, 0);
+  const std::int64_t expiry_ms = answer->stale_since_ms(loop_);
   if (!entry.addresses.empty() && expiry_ms <= entry.good_until_ms) return;
   entry.addresses = std::move(answer->addresses);
   entry.found_as = std::move(answer->found_as);
@@ -391,12 +389,7 @@ void DnsResolver::notify_waiters(Entry& entry, const Result<Addresses>& result) 
 }  // namespace
 
 std::unique_ptr<Resolver> Resolver::create(EventLoop& loop, const Options& options) {
-  return std::make_unique<DnsResolver>(loop, options, nullptr);
-}
-
-std::unique_ptr<Resolver> create_sharing_resolver(EventLoop& loop, const Resolver::Options& options,
-                                                  KnownAddresses& known) {
-  return std::make_unique<DnsResolver>(loop, options, &known);
+  return std::make_unique<DnsResolver>(loop, options);
 }
 
 }  // namespace meridian

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "lib/net/resolver/known_addresses.h"
+
 namespace meridian {
 
 // The cache entry for one SRV name.
@@ -161,8 +163,20 @@ bool SrvResolver::has_usable_records(const CachedService& service) const {
          (service.gone_until_ms == 0 || now_ms < service.gone_until_ms);
 }
 
+// Takes the answer of another resolver as stale records, if it is newer than the service's own.
+void SrvResolver::adopt_newer_records(CachedService& service) const {
+  if (options_.known_addresses == nullptr) return;
+  std::optional<KnownAddresses::Answer> answer = options_.known_addresses->find(service.name);
+  if (!answer || (!service.records.empty() && answer->stale_since_ms(loop_) <= service.good_until_ms)) return;
+  service.good_until_ms = answer->stale_since_ms(loop_);
+  service.records = std::move(answer->services);
+  service.found_as = std::move(answer->found_as);
+  service.gone_until_ms = 0;
+}
+
 void SrvResolver::send_query(CachedService& service) {
   if (!service.is_open) {
+    adopt_newer_records(service);
     service.is_open = true;
     service.name_index = 0;
     service.full_names = dns_.expand_search_list(service.name);
@@ -203,14 +217,18 @@ void SrvResolver::on_answer(const std::string& name, std::uint64_t round, DnsAns
 
 void SrvResolver::store_answer(CachedService& service, DnsAnswer answer) {
   const std::int64_t now_ms = loop_.now_ms();
+  KnownAddresses* const known = options_.known_addresses;
   if (answer.kind == DnsAnswer::Kind::kFound) {
     const std::int64_t ttl_ms = std::max(std::min(answer.ttl_ms, options_.max_ttl_ms), options_.min_ttl_ms);
     service.records = std::move(answer.services);
     service.found_as = service.full_names[service.name_index];
     service.good_until_ms = service.refresh_at_ms = now_ms + ttl_ms;
     service.gone_until_ms = 0;
+    if (known != nullptr)
+      known->store(service.name, {{}, service.found_as, loop_.wall_ms() + ttl_ms, service.records});
     return service.failure.clear();
   }
+  if (answer.kind == DnsAnswer::Kind::kNone && known != nullptr) known->forget(service.name);
   if (answer.kind == DnsAnswer::Kind::kNone && service.gone_until_ms == 0)
     service.gone_until_ms = now_ms + Resolver::kMaxStaleAfterNegativeMs;
   service.failure = std::move(answer.error_text);

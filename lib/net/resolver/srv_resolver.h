@@ -40,6 +40,7 @@ class SrvResolver {
 
   CachedService& find_or_add_service(const std::string& name);
   bool has_usable_records(const CachedService& service) const;
+  void adopt_newer_records(CachedService& service) const;
   void send_query(CachedService& service);
   bool should_try_next_name(const CachedService& service, const DnsAnswer& answer) const;
   void on_answer(const std::string& name, std::uint64_t round, DnsAnswer answer);

@@ -53,6 +53,7 @@ StreamConnector& system_network();
 [[nodiscard]] std::unique_ptr<AsyncOperation> connect(EventLoop& loop, const SocketAddress& address,
                                                       const ConnectOptions& options, ConnectCallback done);
 
+class KnownAddresses;
 class MovedHostDetector;
 
 // Non-blocking DNS resolver for one event loop.
@@ -97,6 +98,8 @@ class Resolver {
     std::string hosts_file = "/etc/hosts";
     // Optional callback after each DNS lookup; runs on the resolver's event loop.
     std::function<void(const LookupOutcome&)> on_lookup;
+    // Optional store through which resolvers share their answers; must outlive them.
+    KnownAddresses* known_addresses = nullptr;
   };
   static constexpr std::int64_t kStaleAfterMs = 500;
   static constexpr std::int64_t kMaxStaleMs = 3 * 86'400'000;

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <fstream>
 
+#include "lib/net/resolver/known_addresses.h"
 #include "lib/net/resolver/resolv_conf.h"
 #include "tests/lib/net/resolver/resolver_harness.h"
 
@@ -206,6 +207,22 @@ TEST_F(NameServersTest, AServiceBelowASearchDomainIsFoundThereAgain) {
   real_clock_.jump_ms(1001);
   real_loop_->run_once();
   EXPECT_EQ(find("_http._tcp.shop", 0), "192.0.2.1:8002");
+}
+
+TEST_F(NameServersTest, ANewResolverFindsASharedServiceWhileTheServerFails) {
+  KnownAddresses known;
+  options_.known_addresses = &known;
+  const std::string conf = "search one.test two.test\nnameserver " + first_.address() + "\n";
+  configure(conf);
+  first_.set("app.test", DnsServer::kA, {{"192.0.2.1"}, 3600});
+  first_.set("_http._tcp.shop.two.test", DnsServer::kSrv, {{"10 0 8001 app.test"}, 1});
+  EXPECT_EQ(find("_http._tcp.shop", 0), "192.0.2.1:8001");
+  for (const auto mood : {DnsServer::Mood::kSilent, DnsServer::Mood::kServerFailure}) {
+    first_.set_mood(mood);
+    configure(conf);
+    EXPECT_EQ(find("_http._tcp.shop", 0), "192.0.2.1:8001");
+  }
+  resolver_.reset();
 }
 
 TEST(ResolvConf, IsReadAsItsManualSays) {

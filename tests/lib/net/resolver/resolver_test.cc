@@ -244,12 +244,13 @@ TEST_F(ResolverTest, OldAddressesServeForABoundedTime) {
 TEST_F(ResolverTest, SharingResolversUseTheLastAnswerOfAnyWhileTheServerIsSilent) {
   const unsigned seed = 46;
   KnownAddresses known;
+  options_.known_addresses = &known;
   std::vector<std::unique_ptr<Resolver>> resolvers(3);
   std::mt19937 dice(seed);
   std::string last;
   for (int step = 0; step < 60; ++step) {
     std::unique_ptr<Resolver>& resolver = resolvers[dice() % resolvers.size()];
-    if (resolver == nullptr || dice() % 4 == 0) resolver = create_sharing_resolver(*loop_, options_, known);
+    if (resolver == nullptr || dice() % 4 == 0) resolver = Resolver::create(*loop_, options_);
     const bool is_silent = step > 0 && dice() % 2 == 0;
     server_.set_mood(is_silent ? DnsServer::Mood::kSilent : DnsServer::Mood::kAnswer);
     if (!is_silent) last = "192.0.2." + std::to_string(step + 1);
