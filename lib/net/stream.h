@@ -125,6 +125,8 @@ class Stream {
   // Returns true if the connection should get no further requests, because its address has left DNS. A pool
   // calls this once for each request, which keeps the answer current; see MovedHostDetector.
   virtual bool should_retire() { return false; }
+  // Records a response. Repeated errors may mean that another server has the address now.
+  virtual void record_response(bool /*is_error*/) {}
   virtual int fd() const = 0;  // the socket descriptor, or -1 for in-memory streams
 
   // Returns the lowest RTT that the connection has had, or 0 if it is unknown. Costs a system call.

@@ -29,10 +29,11 @@ class MovedHostDetector::Listing {
     return has_expired_.load(std::memory_order_relaxed) || (gets_only_errors() && expiry_ms_ != INT64_MAX);
   }
 
-  void record_answer(const Result<std::vector<SocketAddress>>& found, std::int64_t now_ms) {
+  void record_answer(const Result<std::vector<SocketAddress>>& found, bool is_rotating, std::int64_t now_ms) {
     // Without any address, no other connection could replace this one.
     const bool is_missing = found && !found->empty() && std::ranges::find(*found, address_) == found->end();
-    expiry_ms_ = is_missing ? std::min(expiry_ms_.load(), now_ms + kRetireAfterMs) : INT64_MAX;
+    expiry_ms_ =
+        is_missing ? std::min(expiry_ms_.load(), now_ms + (is_rotating ? kRotationMs : 0)) : INT64_MAX;
     has_expired_ = now_ms >= expiry_ms_;
   }
 
@@ -87,7 +88,7 @@ class MovedHostDetector::WatchedStream final : public Stream {
     }
     return listing_->should_retire();
   }
-  Listing& listing() const { return *listing_; }
+  void record_response(bool is_error) override { listing_->record_response(is_error); }
 
   void set_handler(StreamHandler* handler) override { stream_->set_handler(handler); }
   void set_interest(bool readable, bool writable) override { stream_->set_interest(readable, writable); }
@@ -189,18 +190,24 @@ std::unique_ptr<Stream> MovedHostDetector::watch(std::unique_ptr<Stream> stream,
   return std::make_unique<WatchedStream>(*this, std::move(stream), std::move(host), port, std::move(listing));
 }
 
-void MovedHostDetector::record_response(const Stream& stream, bool is_error) {
-  if (const auto* const watched = dynamic_cast<const WatchedStream*>(&stream))
-    watched->listing().record_response(is_error);
+bool MovedHostDetector::record_answer_and_check_rotation(const std::string& host, std::uint16_t port,
+                                                         const std::vector<SocketAddress>& addresses) {
+  if (answers_.size() >= Resolver::kMaxCachedNames) answers_.clear();
+  const auto [found, is_first] = answers_.try_emplace({host, port}, AnswerHistory{addresses});
+  AnswerHistory& history = found->second;
+  if (!is_first && !std::ranges::is_permutation(history.addresses, addresses))
+    history = {addresses, loop_.now_ms(), loop_.now_ms() - history.changed_ms < kRotationMs};
+  return history.is_rotating;
 }
 
 void MovedHostDetector::update_listing(std::shared_ptr<Listing> listing, const std::string& host,
                                        std::uint16_t port) {
   const auto place = listing_lookups_.emplace(listing_lookups_.end());
   const bool ignores_ttl = listing->gets_only_errors();
-  Resolver::Done done = [this, place,
+  Resolver::Done done = [this, place, host, port,
                          listing = std::move(listing)](const Result<std::vector<SocketAddress>>& found) {
-    listing->record_answer(found, loop_.now_ms());
+    listing->record_answer(found, found && record_answer_and_check_rotation(host, port, *found),
+                           loop_.now_ms());
     listing_lookups_.erase(place);
   };
   auto lookup = ignores_ttl ? resolver_.resolve_again(host, port, std::move(done))

@@ -3,8 +3,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "lib/net/socket/connect.h"
@@ -18,23 +20,22 @@ namespace meridian {
 // stays silent, the connection fails as if the peer had reset it. The other connections to that address fail
 // at their next use. A slow server keeps its running requests, whatever DNS says.
 //
-// A working connection retires once all answers have lacked its address for kRetireAfterMs. The delay keeps
-// connections warm if a name server rotates through subsets of the addresses. A connection that gets only
-// errors causes a new lookup and retires without that delay, because another server may now have the address.
+// A working connection retires when an answer lacks its address. If the answers keep changing, as when a name
+// server rotates through subsets of the addresses, they must lack it for kRotationMs. A connection that gets
+// only errors causes a new lookup and retires without that delay, because another server may now have the
+// address.
 //
 // Owned by the resolver, and used on its event loop. Streams may outlive the resolver.
 class MovedHostDetector : public std::enable_shared_from_this<MovedHostDetector> {
  public:
   static constexpr std::int64_t kCheckMs = 500;
-  static constexpr std::int64_t kListingCheckMs = 5000;
-  static constexpr std::int64_t kRetireAfterMs = 60'000;
+  static constexpr std::int64_t kListingCheckMs = 1000;
+  static constexpr std::int64_t kRotationMs = 60'000;
 
   MovedHostDetector(EventLoop& loop, Resolver& resolver) : loop_(loop), resolver_(resolver) {}
 
   // Returns a stream that forwards to `stream`, whose peer is an address of `host` and `port`.
   std::unique_ptr<Stream> watch(std::unique_ptr<Stream> stream, std::string host, std::uint16_t port);
-  // Records a response on a connection. Has no effect unless watch() has returned the stream.
-  static void record_response(const Stream& stream, bool is_error);
   // Looks the host up again, for the benefit of later connections.
   void refresh(const std::string& host, std::uint16_t port);
 
@@ -46,12 +47,20 @@ class MovedHostDetector : public std::enable_shared_from_this<MovedHostDetector>
     std::int64_t noticed_ms = 0;
   };
   static constexpr std::size_t kMaxVacated = 16;
+  struct AnswerHistory {
+    std::vector<SocketAddress> addresses;
+    std::int64_t changed_ms = INT64_MIN / 2;
+    bool is_rotating = false;  // the last two changes came within kRotationMs
+  };
 
+  bool record_answer_and_check_rotation(const std::string& host, std::uint16_t port,
+                                        const std::vector<SocketAddress>& addresses);
   void update_listing(std::shared_ptr<Listing> listing, const std::string& host, std::uint16_t port);
 
   EventLoop& loop_;
   Resolver& resolver_;
-  std::vector<VacatedAddress> vacated_;  // oldest first
+  std::vector<VacatedAddress> vacated_;                                     // oldest first
+  std::map<std::pair<std::string, std::uint16_t>, AnswerHistory> answers_;  // by host and port
   // The last lookup of refresh(). A service's targets are looked up only while its operation exists.
   std::unique_ptr<AsyncOperation> refresh_;
   // The running lookups of update_listing(), which must finish even if their stream is detached.

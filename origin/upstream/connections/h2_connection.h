@@ -66,7 +66,7 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
   bool is_idle() const { return is_ready_ && streams_.empty(); }
   std::size_t max_streams() const;
   bool can_open_stream() const;
-  const Stream& stream() const { return *stream_; }
+  Stream& stream() { return *stream_; }
   // Sends GOAWAY. The owner destroys the connection next.
   void send_goaway();
 

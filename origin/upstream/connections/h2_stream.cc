@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "lib/http/content/grpc.h"
-#include "lib/net/resolver/moved_host_detector.h"
 #include "origin/upstream/connections/h2_connection.h"
 
 namespace meridian::upstream {
@@ -99,7 +98,7 @@ OutgoingRequest::BodyPiece H2Stream::next_body_piece(std::size_t max_bytes) {
 
 void H2Stream::on_field(std::string_view name, std::string_view value) {
   if (name == ":status" && value >= "200" && connection_ != nullptr)
-    MovedHostDetector::record_response(connection_->stream(), value >= "400");
+    connection_->stream().record_response(value >= "400");
   const H2ResponseBuffer::FieldError fault = response_.add_field(name, value);
   if (fault == H2ResponseBuffer::FieldError::kBadField)
     fail({ErrorCode::kInvalid, ErrorSource::kOrigin, true, "sent a malformed header field"});

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "lib/base/backoff.h"
-#include "lib/net/resolver/moved_host_detector.h"
 
 namespace meridian::upstream {
 namespace {
@@ -253,7 +252,7 @@ void RunningFetch::on_head(const http::ResponseHead& head, std::optional<std::ui
   stall_.record_response();
   status_ = head.status;
   core_->observe_response(choice_.target, head);
-  if (connection_) MovedHostDetector::record_response(connection_->stream(), status_ >= 400);
+  if (connection_) connection_->stream().record_response(status_ >= 400);
   if (is_failure_status(choice_, status_) && try_failover()) return;
   const ResponseKind kind = no_body ? ResponseKind::kSized : classify_response_body(head, length);
   if (!open_stream_.admit_response(kind))

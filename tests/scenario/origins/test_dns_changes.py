@@ -125,12 +125,11 @@ def test_busy_connections_leave_a_removed_address_but_not_a_rotating_one(named_o
     def names_at(host):
         return {name for name in REGIONS if seen[name][-1][0] == origins.address(name, host)}
 
-    post_for(0)
+    post_for(2)
     assert names_at(OLD) == set(REGIONS)
-    for rotating_host in itertools.islice(itertools.cycle([NEW, OLD]), 10):
+    for rotating_host in itertools.islice(itertools.cycle([NEW, OLD]), 4):
         origins.move(NEW, rotating_host)
         post_for(10)
-        if len(names_at(NEW)) >= 3:
-            break
-    assert names_at(NEW) == {"http1", "http2", "distant"}
-    assert [len(set(seen[name])) for name in ("http1", "http2", "rotating")] == [2, 2, 1]
+        assert names_at(NEW) >= {"http1", "http2", "distant"}
+    # Only its second change shows that a name rotates.
+    assert [len(set(seen[name])) for name in ("http1", "http2", "rotating")] == [2, 2, 2]
