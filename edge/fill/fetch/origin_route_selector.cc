@@ -99,6 +99,11 @@ void OriginRouteSelector::record_waiting_write() {
     breakers().record(class_, *route_, {Outcome::kCancelled, waited_ms}, now_ms());
 }
 
+bool OriginRouteSelector::should_leave_slow_relay() {
+  return route_ && !is_alternative_ && !is_probe_ && class_.is_read() &&
+         breakers().record_waiting_read(class_, *route_, kDirectRoute, now_ms());
+}
+
 bool OriginRouteSelector::is_failed_trial(int status) const {
   if (status < 500 || !route_) return false;
   // Observers would blame this edge for the error of its relay.

@@ -34,6 +34,8 @@ class OriginRouteSelector {
   bool is_failed_trial(int status) const;
   // Call from time to time while a write that has been sent waits for its response.
   void record_waiting_write();
+  // Call once when a read has waited at its relay for kLongWaitMs. Returns true if it should go directly.
+  bool should_leave_slow_relay();
   void record_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body);
   void record_progress() { progress_ms_ = now_ms(); }
   void set_paused(bool is_paused) {

@@ -7,10 +7,11 @@ import os
 import pathlib
 import socket
 import subprocess
+import threading
 
 import pytest
 
-from conftest import tries, until
+from conftest import PATIENCE_S, tries, until
 from edge_fixtures import Edge
 from fleet import caches, certificates  # noqa: F401  (fixture)
 from lab import lab  # noqa: F401  (fixture)
@@ -99,6 +100,31 @@ def test_requests_leave_a_relay_whose_responses_do_not_arrive_whole(regions, sta
             return client.makefile("rb").read().endswith(b"page")
 
     until(lambda: all(is_served() for _ in range(5)))
+
+
+@pytest.mark.parametrize("hangs_for_all", [False, True])
+def test_requests_leave_a_relay_at_which_the_app_hangs(regions, hangs_for_all):
+    near = regions.start_both()
+    for _ in range(8):
+        regions.relayed("/page")
+    near_network = regions.networks.address("near", 2).removesuffix("2")
+    gate, page, arrivals = threading.Event(), Say(200, PRIVATE, "page"), []
+
+    def answer(connection, asked):
+        arrivals.append(connection.getpeername()[0].startswith(near_network))
+        if hangs_for_all or not arrivals[-1]:
+            gate.wait(2 if hangs_for_all else PATIENCE_S)
+        return page(connection, asked)
+
+    regions.app.say("*", answer)
+    got = [near.get("/page") for _ in range(5)]
+    assert {each.body for each in got} == {b"page"}
+    if hangs_for_all:
+        assert len(arrivals) <= len(got) + 1
+    else:
+        assert {tuple(route(each)) for each in got} == {("near",)}
+        assert near.get("/order", method="POST", body=b"x").body == b"page" and arrivals[-1]
+    gate.set()
 
 
 def test_connections_between_regions_use_bbr_on_a_machine_with_cubic(regions):
