@@ -33,6 +33,19 @@ bool wants_clients(const Region& region) {
   return region.health == RegionHealthState::kUp && !region.draining && region.weight > 0;
 }
 
+// Returns true if some of the open regions want clients, and all those were out of service in `before`.
+bool has_first_region_returned(const SteeringModel& model, const std::vector<bool>& is_open,
+                               const SteeringMap& before) {
+  bool has_returned = false;
+  for (std::size_t i = 0; i < is_open.size(); ++i) {
+    if (!is_open[i] || !wants_clients(*model.regions()[i])) continue;
+    const auto known = before.find_region_index(model.regions()[i]->name);
+    if (!known || !before.regions()[*known].is_excluded) return false;
+    has_returned = true;
+  }
+  return has_returned;
+}
+
 }  // namespace
 
 TrafficAssignment::TrafficAssignment(const SteeringModel& model, const SteeringMap& before,
@@ -77,6 +90,10 @@ void TrafficAssignment::import_previous_map(const SteeringMap& before) {
   std::vector<RegionId> ids;
   for (const SteeringMap::Region& region : before.regions())
     ids.push_back(model_.find_region(region.name).value_or(kNowhere));
+  // A drained region that was the last resort loses its clients at once.
+  std::vector<bool> leaves_drained(rules_.size());
+  for (std::size_t i = 0; i < rules_.size(); ++i)
+    leaves_drained[i] = has_first_region_returned(model_, rules_[i].is_open, before);
   for (std::size_t i = 0; i < cells_.size(); ++i) {
     Cell& cell = cells_[i];
     if (!ids.empty()) {
@@ -95,6 +112,7 @@ void TrafficAssignment::import_previous_map(const SteeringMap& before) {
     cell.unassigned = SteeringMap::kParts;
     for (const RegionTrafficShare& share : cell.previous) {
       if (share.region == kNowhere || !can_region_serve_clients(i, share.region)) continue;
+      if (leaves_drained[i / model_.area_count()] && model_.regions()[share.region]->draining) continue;
       assign_traffic_percent_to_region(i, share.region, share.parts);
       cell.unassigned -= share.parts;
     }

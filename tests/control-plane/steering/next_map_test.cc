@@ -118,7 +118,7 @@ TEST(Next, SlowStartKeepsNoClientAtADrainedRegion) {
     fleet.regions[0].health = RegionHealthState::kUp;
     map = after_ttls(map, fleet, drained_at);
     fleet.regions[2].draining = true;
-    map = after_ttls(map, fleet, 4);
+    map = after_ttls(map, fleet, drained_at < 0 ? 1 : 4);
     EXPECT_EQ(served_by(map, "MA") + "; " + served_by(map, "UY"), "ie 100; ie 100") << drained_at;
   }
 }
