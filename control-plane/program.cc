@@ -240,9 +240,11 @@ void ControlNodeProcess::create_components() {
   observers_->set_health_controller(*health_);
   observers_->set_roster(problems_->name_servers());
   steering_->set_roster(problems_->name_servers());
+  regions_->set_roster(problems_->name_servers());
   failback_ = std::make_unique<FailbackController>(FailbackController::Dependencies{
-      *loop_, *log_, *leadership_, *maps_, *health_,
+      *loop_, *log_, *leadership_, *maps_,
       [this] { return problems_->name_servers().common_drains(loop_->now_ms()); },
+      std::bind_front(&NameServerRoster::has_local_drain, &problems_->name_servers()),
       std::bind_front(&NameServerRoster::record_restore, &problems_->name_servers())});
   overview_ = std::make_unique<OverviewRoutes>(*loop_, *log_, *reports_, *problems_, *health_, thread_.get());
   RouteHandlers::Dependencies parts{*loop_,

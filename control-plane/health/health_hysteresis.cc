@@ -79,6 +79,7 @@ std::optional<wire::RegionHealthVerdict> HealthHysteresis::verdict_if_changed(
   if (!changed && wire::are_same_faults(verdict.faults, before.faults) &&
       std::ranges::equal(verdict.faults, before.faults, {}, is_stop, is_stop))
     return std::nullopt;
+  verdict.is_new = regions_[region].is_new;
   return verdict;
 }
 
@@ -87,13 +88,12 @@ std::optional<wire::RegionHealthVerdict> HealthHysteresis::verdict_if_region_sta
     const VoteTally& count, std::int64_t now_ms) {
   static const wire::RegionHealthVerdict kNever;
   const wire::RegionHealthVerdict& now = in_force == nullptr ? kNever : *in_force;
-  const auto [found, is_new] = regions_.try_emplace(region);
+  const auto [found, is_first] = regions_.try_emplace(region);
   Region& known = found->second;
-  if (is_new || known.state != now.state || known.unreachable_from != now.unreachable_from) {
-    const bool has_improved = is_new ? now.is_healthy() : is_worse_anywhere(now, known);
-    constexpr auto kUp = wire::RegionHealthState::kUp;
-    const bool has_failed = !is_new && known.state == kUp && now.state != kUp;
-    if (has_failed) known.restarts.record_failure(now_ms);
+  constexpr auto kUp = wire::RegionHealthState::kUp;
+  if (is_first || known.state != now.state || known.unreachable_from != now.unreachable_from) {
+    const bool has_improved = is_first ? now.is_healthy() : is_worse_anywhere(now, known);
+    if (!is_first && known.state == kUp && now.state != kUp) known.restarts.record_failure(now_ms);
     if (known.state != kUp && now.state == kUp) known.restarts.record_recovery(now_ms);
     known = {now.state,
              now.unreachable_from,
@@ -101,10 +101,11 @@ std::optional<wire::RegionHealthVerdict> HealthHysteresis::verdict_if_region_sta
              {},
              0,
              known.restarts,
-             known.has_served || has_failed,
+             now.is_new && now.state != kUp,
              known.doubt,
              known.outside_vote_ms};
   }
+  if (now.state == kUp && count.state == kUp && !count.votes.empty()) known.is_new = false;
   if (!count.is_from_inside &&
       now_ms - std::exchange(known.outside_vote_ms, now_ms).value_or(now_ms) > settle_ms_)
     known.doubt.restart(settle_ms_);
@@ -127,7 +128,7 @@ std::optional<wire::RegionHealthVerdict> HealthHysteresis::verdict_if_region_sta
   wire::RegionHealthVerdict verdict{region, count.state, count.unreachable_from, now.relapses, count.votes};
   if (known.has_improved && is_worse_anywhere(now, count)) {
     const bool is_relapse =
-        in_force != nullptr && age_ms < kRelapseMs && known.has_served && !known.restarts.was_restart(now_ms);
+        in_force != nullptr && age_ms < kRelapseMs && !now.is_new && !known.restarts.was_restart(now_ms);
     verdict.relapses = is_relapse ? now.relapses + 1 : 0;
   }
   return verdict;

@@ -53,8 +53,9 @@ class HealthHysteresis {
     const auto found = faults_.find(region);
     return found == faults_.end() || found->second.is_beyond_doubt(fault);
   }
-  // Declares that the region has no edges yet, so that its first failure later is no relapse.
-  void mark_as_new(const std::string& region) { regions_[region].has_served = false; }
+  bool has_counted(const std::string& region) const { return regions_.contains(region); }
+  // Gives the region's verdicts `is_new`, until votes find it up.
+  void mark_as_new(const std::string& region) { regions_[region].is_new = true; }
   // Erases the state of all regions that are not in `regions`.
   template <class Regions>
   void erase_regions_not_in(const Regions& regions) {
@@ -71,7 +72,7 @@ class HealthHysteresis {
         pending_change;  // description of the pending change that the votes call for; empty if there is none
     std::int64_t pending_since_ms = 0;
     RestartAllowance restarts = {};
-    bool has_served = true;  // false from mark_as_new() until the first failure after that
+    bool is_new = false;
     DoubtDelay doubt = {};
     std::optional<std::int64_t> outside_vote_ms = {};  // the last vote from outside the region
     bool is_intermittent = false;  // see AddressVoteResult; covers the time of the current verdict

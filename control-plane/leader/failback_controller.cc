@@ -1,7 +1,6 @@
 #include "control-plane/leader/failback_controller.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "control-plane/steering/usable_addresses.h"
@@ -20,6 +19,7 @@ bool do_all_addresses_fail(const std::string& region, const SteeringMapControlle
 std::set<std::string> find_failed_regions(const ClusterState& state, const SteeringMapController& maps) {
   std::set<std::string> failed;
   for (const auto& [region, record] : state.region_health_verdicts().verdicts_by_region()) {
+    if (record.verdict.is_new) continue;
     if (record.verdict.state != wire::RegionHealthState::kUp ||
         (!record.verdict.faults.empty() && do_all_addresses_fail(region, maps)))
       failed.insert(region);
@@ -30,7 +30,8 @@ std::set<std::string> find_failed_regions(const ClusterState& state, const Steer
 }  // namespace
 
 FailbackController::FailbackController(Dependencies deps)
-    : deps_(std::move(deps)), timer_(deps_.loop, [this] { drain_failed_regions(); }) {
+    : deps_(std::move(deps)), timer_(deps_.loop, [this] { update_drains(); }) {
+  timer_.arm(kIntervalMs);
   deps_.log.add_observer(*this);
 }
 
@@ -39,7 +40,7 @@ FailbackController::~FailbackController() { deps_.log.remove_observer(*this); }
 void FailbackController::on_entries_applied(const std::shared_ptr<const ClusterState>&,
                                             std::span<const LogEntry> entries) {
   for (const LogEntry& entry : entries) {
-    if (entry.kind == "verdict" && timer_.is_armed()) timer_.arm(1);
+    if (entry.kind == "verdict" && is_manual_) timer_.arm(1);
     if (entry.kind != wire::kRegionDrainKind) continue;
     const Result<wire::Json> json = wire::Json::parse(entry.payload);
     const Result<wire::RegionDrain> drain = json ? wire::parse_region_drain(*json) : Failure(json.error());
@@ -47,47 +48,43 @@ void FailbackController::on_entries_applied(const std::shared_ptr<const ClusterS
   }
 }
 
-void FailbackController::update_new_regions(const std::set<std::string>& failed) {
-  std::set<std::string> with_edges;
-  for (const auto& [name, edge] : deps_.log.state()->membership().edges()) {
-    if (edge.has_joined()) with_edges.insert(edge.region);
+void FailbackController::update_drains() {
+  timer_.arm(kIntervalMs);
+  if (!deps_.leadership.can_write_as_leader()) return adopt_at_ms_.clear();
+  if (appending_ > 0) return;
+  const std::shared_ptr<const ClusterState> state = deps_.log.state();
+  const SteeringState::Drains& drains = state->steering_state().drains();
+  std::set<std::string> regions = find_drains_to_adopt();
+  if (is_manual_) regions.merge(find_failed_regions(*state, deps_.maps));
+  for (const std::string& region : regions) {
+    // Only a withheld region must outlast an operator's drain that has an end.
+    if (!drains.contains(region) || (is_manual_ && drains.at(region).drain.until_ms))
+      append_drain(region, true, is_manual_ ? SteeringState::kFailbackAuthor : kNameServersAuthor);
   }
-  std::set<std::string> known = failed;
-  if (deps_.maps.is_enabled()) {
-    for (const steering::Region& region : deps_.maps.current_steering_inputs().regions)
-      known.insert(region.name);
-  }
-  std::ranges::set_difference(known, with_edges, std::inserter(new_regions_, new_regions_.end()));
-  std::erase_if(new_regions_, [&](const std::string& region) { return !known.contains(region); });
-  if (std::ranges::none_of(new_regions_,
-                           [&](const std::string& region) { return with_edges.contains(region); }))
-    return;
-  for (const RegionHealth& region : deps_.health.health_by_region()) {
-    if (region.has_joined && !failed.contains(region.name) && !region.count.votes.empty() &&
-        region.count.state == wire::RegionHealthState::kUp)
-      new_regions_.erase(region.name);
+  end_undrained_regions();
+}
+
+// An adopted drain ends with the last local one. A new leader has not heard of those yet.
+void FailbackController::end_undrained_regions() {
+  const std::set<std::string> before = std::exchange(followed_, {});
+  const std::shared_ptr<const ClusterState> state = deps_.log.state();
+  for (const auto& [region, record] : state->steering_state().drains()) {
+    if (record.author != kNameServersAuthor) continue;
+    if (deps_.has_local_drain(region))
+      followed_.insert(region);
+    else if (before.contains(region))
+      append_drain(region, false, kNameServersAuthor);
   }
 }
 
-void FailbackController::drain_failed_regions() {
-  timer_.arm(kIntervalMs);
-  std::set<std::string> failed = find_failed_regions(*deps_.log.state(), deps_.maps);
-  if (deps_.log.is_up_to_date()) update_new_regions(failed);
-  if (!deps_.leadership.can_write_as_leader()) return adopt_at_ms_.clear();
-  if (appending_ > 0) return;
-  const SteeringState::Drains& drains = deps_.log.state()->steering_state().drains();
-  std::erase_if(failed, [this](const std::string& region) { return new_regions_.contains(region); });
-  failed.merge(find_drains_to_adopt());
-  for (const std::string& region : failed) {
-    if (drains.contains(region) && !drains.at(region).drain.until_ms) continue;
-    ++appending_;
-    deps_.log.append({.kind = std::string(wire::kRegionDrainKind),
-                      .payload = serialize(wire::RegionDrain{region, true, std::nullopt}),
-                      .author = std::string(SteeringState::kFailbackAuthor),
-                      .from = "",
-                      .epoch = deps_.leadership.epoch()},
-                     [this](const Result<AppendReceipt>&) { --appending_; });
-  }
+void FailbackController::append_drain(const std::string& region, bool is_drained, std::string_view author) {
+  ++appending_;
+  deps_.log.append({.kind = std::string(wire::kRegionDrainKind),
+                    .payload = serialize(wire::RegionDrain{region, is_drained, std::nullopt}),
+                    .author = std::string(author),
+                    .from = "",
+                    .epoch = deps_.leadership.epoch()},
+                   [this](const Result<AppendReceipt>&) { --appending_; });
 }
 
 std::set<std::string> FailbackController::find_drains_to_adopt() {

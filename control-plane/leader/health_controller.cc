@@ -221,8 +221,9 @@ void HealthController::recount_health_votes() {
   JoinedRegions regions = joined;
   for (const std::string& region : regions_without_edges()) regions.emplace(region, false);
   hysteresis_.erase_regions_not_in(regions);
+  const bool was_current = current_ms_ != 0;
   if (log_.is_up_to_date()) {
-    if (current_ms_ != 0 && now_ms - current_ms_ > kCutOffMs) hysteresis_.restart_warmup();
+    if (was_current && now_ms - current_ms_ > kCutOffMs) hysteresis_.restart_warmup();
     current_ms_ = now_ms;
   }
   for (const auto& [region, serves] : regions) {
@@ -230,9 +231,11 @@ void HealthController::recount_health_votes() {
     const std::int64_t age_ms = kept == nullptr ? 0 : loop_.clock().wall_ms() - kept->since_ms;
     VoteTally count = actionable_votes(poll.tally_votes_on_region(region), region, joined, dead, kept);
     if (!joined.contains(region)) count = presume_dead_without_votes(std::move(count), region);
-    const auto verdict = hysteresis_.verdict_if_changed(region, kept == nullptr ? nullptr : &kept->verdict,
-                                                        age_ms, count, now_ms);
-    if (!joined.contains(region)) hysteresis_.mark_as_new(region);
+    const bool is_new = !joined.contains(region) || (was_current && !hysteresis_.has_counted(region));
+    auto verdict = hysteresis_.verdict_if_changed(region, kept == nullptr ? nullptr : &kept->verdict, age_ms,
+                                                  count, now_ms);
+    if (is_new) hysteresis_.mark_as_new(region);
+    if (is_new && verdict) verdict->is_new = true;
     if (verdict && may_write && !appending_.contains(region)) append_verdict(*verdict);
   }
 }

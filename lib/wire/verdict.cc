@@ -220,6 +220,7 @@ void write(const ObserverHealthReport& view, JsonWriter& to) {
     write_by_family(view.network->connectivity, kConnectivities, to);
     if (view.network->location) to.key("location").string(*view.network->location);
     if (view.network->is_served_by_relays) to.key("relayed").boolean(true);
+    if (view.network->is_closed) to.key("closed").boolean(true);
     write_port_paths("clients", view.network->client_ports, to);
     for (std::size_t i = 0; i < kAddressKeys.size(); ++i) {
       const std::string& address = view.network->client_addresses[i];
@@ -241,7 +242,8 @@ Result<ObserverHealthReport> parse_health_view(const Json& json) {
   if (fields.has_member("reaches_origin")) view.reaches_origin = fields.read_bool("reaches_origin");
   if (fields.has_member(kFamilyKeys[0])) {
     view.network = ObserverNetwork{read_by_family<Connectivity>(fields, kConnectivities)};
-    view.network->is_served_by_relays = fields.has_member("relayed") && fields.read_bool("relayed");
+    view.network->is_served_by_relays = fields.read_bool_or("relayed", false);
+    view.network->is_closed = fields.read_bool_or("closed", false);
     if (fields.has_member("clients")) view.network->client_ports = read_port_paths(fields, "clients");
     for (std::size_t i = 0; i < kAddressKeys.size(); ++i)
       view.network->client_addresses[i] = fields.read_string_or(kAddressKeys[i], "", kMaxHostBytes);
@@ -269,6 +271,7 @@ void write_members(const RegionHealthVerdict& verdict, JsonWriter& to) {
   for (std::size_t i = 0; i < std::min(verdict.votes.size(), kMaxVotes); ++i) write(verdict.votes[i], to);
   to.end_array();
   if (!verdict.faults.empty()) write_address_faults_json(verdict.faults, to);
+  if (verdict.is_new) to.key("new").boolean(true);
 }
 
 std::string serialize(const RegionHealthVerdict& verdict) { return to_json_object(verdict); }
@@ -294,6 +297,7 @@ Result<RegionHealthVerdict> parse_verdict(const Json& json) {
     verdict.votes.push_back(*std::move(vote));
   }
   if (fields.has_member("faults")) verdict.faults = read_faults(fields);
+  verdict.is_new = fields.read_bool_or("new", false);
   if (const auto finished = fields.finish_validation(); !finished) return Failure(finished.error());
   return verdict;
 }

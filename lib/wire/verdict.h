@@ -69,6 +69,9 @@ struct ObserverNetwork {
   // The probed address at which all those clients arrive; empty if the edge has none or several.
   ByFamily<std::string> client_addresses = {};
   bool is_served_by_relays = false;  // true if other regions fetch for an edge that has lost the origins
+  // True if nothing reaches the edge from outside; see health::IngressMonitor. A name server says this of the
+  // edges beside it.
+  bool is_closed = false;
   bool operator==(const ObserverNetwork&) const = default;
 };
 
@@ -139,6 +142,8 @@ struct RegionHealthVerdict {
   // The region's faulty addresses, sorted by site and address; empty while the region is dead. Older releases
   // ignore this member.
   std::vector<AddressFault> faults = {};
+  // True if the region had not served before this verdict, so that a failure is only a slow start.
+  bool is_new = false;
   bool operator==(const RegionHealthVerdict&) const = default;
 
   // Returns true if the region is up and all other regions can reach it. Single addresses may still have

@@ -67,6 +67,7 @@ void RegionRoutes::write_region_health(const RegionHealth& region, double reques
   to.end_array().key("edges").number(region.edges).key("reporting").number(region.reporting_edges);
   to.key("requests_per_s").number(static_cast<std::uint64_t>(std::llround(requests_per_s)));
   if (region.reaches_origin) to.key("reaches_origin").boolean(*region.reaches_origin);
+  if (roster_ != nullptr && roster_->has_local_drain(region.name)) to.key("drained_locally").boolean(true);
   const auto& drains = log_.state()->steering_state().drains();
   if (const auto drain = drains.find(region.name); drain != drains.end())
     write_drain(drain->second, to);

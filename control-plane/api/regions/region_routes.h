@@ -5,6 +5,7 @@
 #include "control-plane/cluster/edge_reports.h"
 #include "control-plane/leader/health_controller.h"
 #include "control-plane/leader/steering_map_controller.h"
+#include "control-plane/problems/name_server_roster.h"
 
 namespace meridian::control {
 
@@ -15,6 +16,7 @@ class RegionRoutes final : public RouteHandler {
                const EdgeReports& reports, const SteeringMapController& maps)
       : loop_(loop), log_(log), health_(health), reports_(reports), maps_(maps) {}
 
+  void set_roster(const NameServerRoster& roster) { roster_ = &roster; }
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
@@ -26,6 +28,7 @@ class RegionRoutes final : public RouteHandler {
   const HealthController& health_;
   const EdgeReports& reports_;
   const SteeringMapController& maps_;
+  const NameServerRoster* roster_ = nullptr;
   // The logged map that was last parsed, and its regions.
   std::shared_ptr<const std::string> map_text_;
   std::vector<steering::SteeringMap::Region> map_regions_;

@@ -76,7 +76,7 @@ std::string origin_text(const wire::Json& region) {
 // Formats the author and end of a region's drain, such as "by ops until 2026-11-21 18:40:07".
 std::string drain_text(const wire::Json& region) {
   const wire::Json* const drain = region.find("drain");
-  if (drain == nullptr) return {};
+  if (drain == nullptr) return region.find("drained_locally") != nullptr ? "at a name server" : "";
   const std::string until = since_text(*drain, "until_ms");
   return "by " + json_member_text(*drain, "by") + (until.empty() ? "" : " until " + until);
 }

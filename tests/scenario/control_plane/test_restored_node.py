@@ -203,8 +203,8 @@ def test_new_log_gets_the_state_of_an_edge_that_joins_it(fleet, tmp_path):
 
 
 def test_local_drain_outlasts_restarts_and_the_return_of_the_node(fleet, tmp_path):
-    def drain(region):
-        command = [binary("meridian-dns"), "--config", tmp_path / "dns/dns.yaml", "--drain", region]
+    def drain(region, flag="--drain"):
+        command = [binary("meridian-dns"), "--config", tmp_path / "dns/dns.yaml", flag, region]
         return subprocess.run(command, check=False, capture_output=True, text=True, timeout=PATIENCE_S)
 
     until(lambda: fleet.answers("shop") == {EU})
@@ -219,8 +219,15 @@ def test_local_drain_outlasts_restarts_and_the_return_of_the_node(fleet, tmp_pat
     fleet.dns.process.wait_for_error("following the log")
     until(lambda: "region-withheld" in fleet.run("--output=json", "status").stdout)
     assert fleet.answers("shop") == {US}
+    until(lambda: "by the name servers" in fleet.run("region", "list").stdout)
     fleet.must("region", "restore", "eu")
     until(lambda: EU in fleet.answers("shop"))
+    until(lambda: "name server" not in fleet.run("region", "list").stdout)
+
+    assert drain("eu").returncode == 0
+    until(lambda: "by the name servers" in fleet.run("region", "list").stdout)
+    assert drain("eu", "--undrain").returncode == 0
+    until(lambda: "name server" not in fleet.run("region", "list").stdout and EU in fleet.answers("shop"))
 
     # The earlier restore does not end a later drain, and a name server that misses a restore follows it on its return.
     assert drain("eu").returncode == 0

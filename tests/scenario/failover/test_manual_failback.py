@@ -50,7 +50,11 @@ def test_recovered_region_waits_for_the_operator(control, start, app, tmp_path, 
         door.close()
 
 
-def test_new_region_that_starts_slowly_is_not_withheld(control, start, app, tmp_path):  # noqa: F811
+@pytest.mark.parametrize("restarts_node", [False, True])
+def test_new_region_that_starts_slowly_is_not_withheld(control, start, app, tmp_path, restarts_node):  # noqa: F811
+    port = free_ports(1)[0]
+    at = Cluster(control(config=OWN, port=port), tmp_path)
+
     class SlowStart(World):
         def begin(self, name):
             if name != "ap":
@@ -59,10 +63,14 @@ def test_new_region_that_starts_slowly_is_not_withheld(control, start, app, tmp_
             super().begin(name)
             until(lambda: self.state("ap") == "dead")
             until(lambda: self.votes("ap") == ["dead", "dead"])
+            if restarts_node:
+                at.node.process.stop()
+                control(config=OWN, port=port).process.wait_for_error("the cluster's authority is")
+                until(lambda: self.votes("ap") == ["dead", "dead"])
             self.doors["ap"].ways = lambda observer: "open"
 
     steering = STEERING.replace("ttl: 1s", "ttl: 1s, failback: manual")
-    world = SlowStart(Cluster(control(config=OWN), tmp_path), start, app, tmp_path, ["eu", "us", "ap"], region=described, more=steering)
+    world = SlowStart(at, start, app, tmp_path, ["eu", "us", "ap"], region=described, more=steering)
     until(lambda: world.state("ap") == "up")
     assert "drain" not in world.region("ap")
     world.kill("ap")
