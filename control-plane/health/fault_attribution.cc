@@ -81,6 +81,9 @@ Blame FaultAttribution::attribute(const ProbeResultWithObserver& failure, ProbeS
   if (failure.report->is_late) return Blame::kUnknown;
   // The network is not the cause if the next address answers.
   if (is_path_steady) return Blame::kTarget;
+  // The region's own report confirms the failure, even of an observer that has lost the origins with it.
+  if (std::ranges::any_of(reports_.observers_in(failure.observation->region), &ObserverReport::is_closed))
+    return Blame::kTarget;
   if (clients == PathState::kUnknown && !has_probably_exited(failure, reports_)) {
     clients = clients_.last_known(failure.observation->region, scope);
     if (are_served(clients)) return Blame::kUnknown;
@@ -91,22 +94,9 @@ Blame FaultAttribution::attribute(const ProbeResultWithObserver& failure, ProbeS
   const Blame blame = compare_networks(failure, scope);
   if (clients == PathState::kUnknown || blame == Blame::kTarget || failure.is_inside()) return blame;
   // The clients of the target suffer, and those of the observer do not.
-  return serves_clients(*failure.report, scope) || vouches_for_unheard_edges(*failure.report, reports_) ||
-                 is_closed_from_outside(failure, scope)
+  return serves_clients(*failure.report, scope) || vouches_for_unheard_edges(*failure.report, reports_)
              ? Blame::kTarget
              : blame;
-}
-
-// Returns true if neither probes nor clients get in, while the target's own probes reach the observer's region.
-// The observer may have lost the origins by the same fault.
-bool FaultAttribution::is_closed_from_outside(const ProbeResultWithObserver& failure, ProbeScope scope) const {
-  const std::string& target = failure.observation->region;
-  return clients_.at(target, scope) == PathState::kFailing &&
-         path_state(*failure.observation, scope) == PathState::kFailing &&
-         is_reached_by_others(target, failure.report->region, scope) != true &&
-         std::ranges::any_of(reports_.observations_of(failure.report->region), [&](const auto& each) {
-           return each.report->region == target && path_state(*each.observation, scope) == PathState::kSteady;
-         });
 }
 
 // Returns true if the observer's region serves its own clients on the scope's port and family.

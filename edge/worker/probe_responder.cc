@@ -50,7 +50,8 @@ void ProbeResponder::respond(http::Exchange& exchange, LoopContext& context, Hea
   }
   const std::int64_t now_ms = exchange.loop().now_ms();
   const http::Field* const agent = exchange.request().fields.find("User-Agent");
-  if (status != nullptr && agent != nullptr && agent->value.starts_with("meridian-edge"))
+  if (status != nullptr && agent != nullptr &&
+      probe::is_probe_from_other_region(exchange.request().path, agent->value))
     status->record_probe_by_edge(agent->value.ends_with(probe::kServingObserverMark), now_ms);
   wire::EdgeHealthHeader condition =
       status != nullptr ? status->current_edge_health(now_ms) : wire::EdgeHealthHeader();

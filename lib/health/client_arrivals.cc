@@ -33,11 +33,6 @@ bool ClientArrivals::Path::pauses_often() const {
   return sparse.chance_of_pause(kArrivalWindowSeconds) > 0.06;
 }
 
-wire::PathState ClientArrivals::Path::current_state(int incident_seconds) const {
-  if (sparse.is_interrupted()) return wire::PathState::kFailing;
-  return state == wire::PathState::kUnknown && is_quiet() ? sparse.state(incident_seconds) : state;
-}
-
 SparseArrivals::Second ClientArrivals::classify(const NewConnections& second, const Path& path) {
   using enum SparseArrivals::Second;
   if (second.sampled == 0) return kIdle;
@@ -53,14 +48,9 @@ void ClientArrivals::Average::add(double sample) {
 }
 
 void ClientArrivals::record(const ClientTraffic& totals) {
-  was_probed_ = was_probed_ || totals.is_probed_by_edges;
   for (const auto& [port, now] : totals.new_connections) {
     const NewConnections before = window_.empty() ? NewConnections() : window_.back().new_connections[port];
-    Path& path = paths_[port];
-    // The absence of clients becomes usual only while other regions' probes show that they could arrive.
-    path.is_closed = was_probed_ && !totals.is_probed_by_edges && now.sampled == before.sampled &&
-                     path.current_state(0) == wire::PathState::kFailing;
-    if (!path.is_closed) path.sparse.record(classify(arrivals_since(before, now), path));
+    paths_[port].sparse.record(classify(arrivals_since(before, now), paths_[port]));
   }
   window_.push_back(totals);
   if (window_.size() <= kArrivalWindowSeconds) return;
@@ -81,7 +71,7 @@ void ClientArrivals::judge(const NewConnections& recent, bool has_usual_requests
     if (path.connections.value >= kMinArrivals && !path.pauses_often())
       path.state = wire::PathState::kFailing;
     // The fault must not soon become usual, although a failover keeps the clients away.
-    if (!path.is_closed) path.connections.value -= path.connections.value / kUsualSeconds;
+    path.connections.value -= path.connections.value / kUsualSeconds;
     return;
   }
   const double delay_ms = static_cast<double>(recent.delay_ms) / count;
@@ -99,14 +89,19 @@ void ClientArrivals::judge(const NewConnections& recent, bool has_usual_requests
 }
 
 std::vector<wire::PortPaths> ClientArrivals::ports(int incident_seconds) const {
+  const auto state_of = [incident_seconds](const Path& path) {
+    if (path.sparse.is_interrupted()) return wire::PathState::kFailing;
+    return path.state == wire::PathState::kUnknown && path.is_quiet() ? path.sparse.state(incident_seconds)
+                                                                      : path.state;
+  };
   // One answer serves all ports, so a few clients on one of them must not hide the failure of another.
   wire::ByFamily<bool> is_suspect = {};
   for (const auto& [key, path] : paths_) {
-    if (!are_served(path.current_state(incident_seconds)) && path.sparse.is_in_regular_use()) is_suspect[key.family] = true;
+    if (!are_served(state_of(path)) && path.sparse.is_in_regular_use()) is_suspect[key.family] = true;
   }
   std::vector<wire::PortPaths> ports;
   for (const auto& [key, path] : paths_) {
-    const wire::PathState state = path.current_state(incident_seconds);
+    const wire::PathState state = state_of(path);
     if (state == wire::PathState::kUnknown || (state == kRecentlyServed && is_suspect[key.family])) continue;
     if (ports.empty() || ports.back().port != key.port) ports.push_back({key.port});
     ports.back().paths[key.family] = state;

@@ -33,8 +33,6 @@ class ClientArrivals {
     Average connections, delay_ms;  // in one window, and of one connection
     wire::PathState state = wire::PathState::kUnknown;
     SparseArrivals sparse;
-    bool is_closed = false;  // neither the usual clients nor the probes of other regions arrive
-    wire::PathState current_state(int incident_seconds) const;
     // Chance alone can take such a port below the minimum for kSteady.
     bool is_quiet() const;
     bool pauses_often() const;
@@ -45,7 +43,6 @@ class ClientArrivals {
   std::deque<ClientTraffic> window_;
   Average requests_;
   std::map<ClientPort, Path> paths_;
-  bool was_probed_ = false;
 };
 
 }  // namespace meridian::health

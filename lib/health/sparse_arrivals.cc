@@ -7,7 +7,6 @@
 namespace meridian::health {
 
 void SparseArrivals::record(Second second) {
-  constexpr int kMaxHistorySeconds = 600;
   arrivals_ <<= 1;
   gaps_ <<= 1;
   if (second == Second::kIdle) {

@@ -21,6 +21,7 @@ class SparseArrivals {
  public:
   // The longest time by which a client from before a fault delays the failover.
   static constexpr int kMaxPauseSeconds = 18;
+  static constexpr int kMaxHistorySeconds = 600;  // a pause of this length erases the history
 
   enum class Second : std::uint8_t { kIdle, kServed, kImpaired };
   void record(Second second);

@@ -6,6 +6,7 @@
 #include "lib/health/fault_reasons.h"
 #include "lib/health/site_fault_detector.h"
 #include "lib/probe/observed_host.h"
+#include "lib/probe/probe_answer.h"
 
 namespace meridian::probe {
 
@@ -63,6 +64,7 @@ std::optional<PeriodicProber::Request> CertificateComparison::next_request() {
   return PeriodicProber::Request{
       .url = references_left_ == 0 ? url_ : references_[next_reference_ % references_.size()],
       .host = std::string(kHealthProbeHost),
+      .target = std::string(kCertificateProbeTarget),
       .tls = context_.inspector->make_client(server_name_, handshake_)};
 }
 

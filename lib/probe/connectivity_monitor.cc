@@ -196,12 +196,14 @@ void ConnectivityMonitor::update() {
     if (is_full_second) {
       clients_.record(traffic, is_incident);
       arrivals_.record(traffic);
+      ingress_.record(traffic);
     }
     if (clients_.do_misses_hang()) reaches_origin_ = false;
   }
   wire::ObserverNetwork network;
   network.location = is_full_second ? infer_location(regions) : network_.location;
   network.is_served_by_relays = clients_.is_served_by_relays();
+  network.is_closed = ingress_.is_closed();
   network.client_ports =
       arrivals_.ports(is_incident ? static_cast<int>((ticks_ - incident_start_tick_) / kTicksPerSecond) : 0);
   if (clients_.do_all_requests_fail()) {

@@ -10,6 +10,7 @@
 #include "lib/health/address_summary.h"
 #include "lib/health/client_arrivals.h"
 #include "lib/health/client_evidence.h"
+#include "lib/health/ingress_monitor.h"
 #include "lib/health/origin_reachability.h"
 #include "lib/probe/origin_reachability_check.h"
 
@@ -57,6 +58,7 @@ class ConnectivityMonitor {
   OriginReachabilityCheck origins_;
   health::ClientEvidence clients_;
   health::ClientArrivals arrivals_;
+  health::IngressMonitor ingress_;
   health::OriginReachability fetches_;
   wire::ObserverNetwork network_;
   std::optional<bool> reaches_origin_;

@@ -28,22 +28,26 @@ void withhold_failures(const std::set<std::string>& regions, wire::ObserverHealt
   }
 }
 
-// Returns how the clients of one of the region's edges fare, for neighbours that do not hear these edges.
-// Served clients are news only if probes fail, and their report could otherwise outlive the edge.
-std::vector<wire::PortPaths> client_ports_of(const std::string& region, bool do_probes_fail,
-                                             const std::vector<GossipingHealthObserver::NodeReport>& edges) {
+// Returns the ports of one edge that serves clients, for neighbours that hear only the region's accusers.
+std::vector<wire::PortPaths> served_ports(const std::string& region,
+                                          const std::vector<GossipingHealthObserver::NodeReport>& edges) {
   const auto is_served = [](const wire::PortPaths& port) {
     return std::ranges::any_of(port.paths, health::are_served);
   };
-  std::vector<wire::PortPaths> unserved;
   for (const auto& [edge, view, age_ms] : edges) {
-    if (edge.region != region || !view.network || view.has_lost_fetches() || age_ms > kReachableWithinMs)
-      continue;
-    const std::vector<wire::PortPaths>& ports = view.network->client_ports;
-    if (std::ranges::any_of(ports, is_served)) return do_probes_fail ? ports : std::vector<wire::PortPaths>();
-    if (!ports.empty()) unserved = ports;
+    if (edge.region == region && view.network && !view.has_lost_fetches() && age_ms <= kReachableWithinMs &&
+        std::ranges::any_of(view.network->client_ports, is_served))
+      return view.network->client_ports;
   }
-  return unserved;
+  return {};
+}
+
+bool are_edges_closed(const std::string& region,
+                      const std::vector<GossipingHealthObserver::NodeReport>& edges) {
+  return served_ports(region, edges).empty() && std::ranges::any_of(edges, [&](const auto& each) {
+           return each.member.region == region && each.age_ms <= kReachableWithinMs && each.view.network &&
+                  each.view.network->is_closed;
+         });
 }
 
 }  // namespace
@@ -74,7 +78,9 @@ Result<void> GossipingHealthObserver::open_gossip_socket(const SocketAddress& li
       const std::string own = options_.self.region != options_.self.name
                                   ? options_.self.region
                                   : view.network->location.value_or("");
-      view.network->client_ports = client_ports_of(own, withheld_.contains(own), collect_edge_reports());
+      const std::vector<NodeReport> edges = collect_edge_reports();
+      if (withheld_.contains(own)) view.network->client_ports = served_ports(own, edges);
+      view.network->is_closed = are_edges_closed(own, edges);
     }
     return view;
   };

@@ -18,6 +18,8 @@ namespace meridian::probe {
 inline constexpr std::size_t kFullPacketBytes = 1500;
 inline constexpr std::string_view kSmallProbeTarget = "/packet";  // asks for kFullPacketBytes or more
 inline constexpr std::string_view kLargeProbeTarget = "/hosts";   // asks for the edge's HostFilter
+// A comparison of certificates may come from the edge's own region, so it says nothing about the way in.
+inline constexpr std::string_view kCertificateProbeTarget = "/certificate";
 // Ends the User-Agent of an edge that serves its usual clients. An edge that can open no connection learns
 // only in this way that the fault is its own.
 inline constexpr std::string_view kServingObserverMark = " (serving)";
@@ -25,6 +27,10 @@ inline constexpr std::string_view kServingObserverMark = " (serving)";
 inline bool is_health_probe(const http::RequestHead& request) {
   return request.authority == kHealthProbeHost &&
          (request.method == http::Method::kGet || request.method == http::Method::kHead);
+}
+
+inline bool is_probe_from_other_region(std::string_view target, std::string_view agent) {
+  return agent.starts_with("meridian-edge") && target != kCertificateProbeTarget;
 }
 
 // `hosts` is nullptr while the edge has no configuration. The status is then 503.

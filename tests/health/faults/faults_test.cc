@@ -123,7 +123,7 @@ TEST(GeneratedFaults, CacheHitsDoNotHideFailingMisses) {
 
 TEST(GeneratedFaults, ClientsKeepTheirHitsIfTheOriginsRegionIsClosed) {
   EXPECT_EQ(search({.from = 610'000'000, .schedules = 20, .accepts = has_only_hits_left}), 0U);
-  for (const std::uint64_t seed : {610'059'523U, 610'063'758U, 615'017'993U, 615'040'662U})
+  for (const std::uint64_t seed : {610'059'523U, 610'063'758U, 615'017'993U, 615'040'662U, 620'003'497U})
     EXPECT_EQ(search({.from = seed, .schedules = 1}), 0U);
 }
 
@@ -188,8 +188,9 @@ int main(int argc, char** argv) {
     } else if (numbers.contains(flag) && i + 1 < argc) {
       *numbers.at(flag) = std::strtoull(argv[++i], nullptr, 10);
     } else {
-      std::cerr << "usage: faults_test [--seed N | --schedules N [--from N] [--examples N] [--until-found] "
-                   "[--hard | --only-hits | --last-hits]] [--flapping | --successive | --no-hits] [--timing N]\n";
+      std::cerr
+          << "usage: faults_test [--seed N | --schedules N [--from N] [--examples N] [--until-found] "
+             "[--hard | --only-hits | --last-hits]] [--flapping | --successive | --no-hits] [--timing N]\n";
       return 2;
     }
   }

@@ -60,10 +60,13 @@ class Edge final : public Program {
       const std::string_view target = request.substr(4, request.find(" HTTP/") - 4);
       wire::EdgeHealthHeader condition = condition_;
       condition.is_isolated = observer_.isolation() != health::Isolation::kNone;
-      if (request.find("meridian-edge") != std::string_view::npos)
+      constexpr std::string_view kAgentField = "User-Agent: ";
+      const std::string_view agent = request.substr(request.find(kAgentField) + kAgentField.size());
+      if (probe::is_probe_from_other_region(target, agent)) {
         observed_until_ms_ = network_.now_ms() + 3000;
-      if (request.find(probe::kServingObserverMark) != std::string_view::npos)
-        observer_serves_until_ms_ = network_.now_ms() + 3000;
+        if (agent.find(probe::kServingObserverMark) != std::string_view::npos)
+          observer_serves_until_ms_ = observed_until_ms_;
+      }
       condition.is_stranded = observer_.isolation() == health::Isolation::kOwnFault;
       condition.is_detached = std::ranges::none_of(links_, &ControlLink::has_succeeded);
       return response(

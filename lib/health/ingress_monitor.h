@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstdint>
+
+#include "lib/health/client_evidence.h"
+#include "lib/health/sparse_arrivals.h"
+
+namespace meridian::health {
+
+// Detects that an edge accepts no connections from outside: the probes of other regions and all clients have
+// stopped arriving at the same time. Either alone has other causes, and some of many pauses are long by
+// chance, but only one pause begins when the probes end.
+class IngressMonitor {
+ public:
+  // Call once a second.
+  void record(const ClientTraffic& totals);
+  // Stays true until a probe or a client arrives.
+  bool is_closed() const { return state_ == State::kClosed; }
+
+ private:
+  enum class State : std::uint8_t { kUnknown, kProbed, kSuspect, kClosed };
+  // ClientTraffic::is_probed_by_edges outlasts the last probe by this time.
+  static constexpr int kProbeEvidenceSeconds = 3;
+
+  SparseArrivals arrivals_;  // of all ports
+  std::uint64_t connections_ = 0;
+  int pause_seconds_ = 0;  // in kSuspect, only those since the last probe
+  State state_ = State::kUnknown;
+};
+
+}  // namespace meridian::health

@@ -1,0 +1,78 @@
+#include "lib/health/ingress_monitor.h"
+
+#include <gtest/gtest.h>
+
+#include <optional>
+#include <random>
+
+namespace meridian::health {
+namespace {
+
+// An edge whose clients arrive at random.
+class RandomClients {
+ public:
+  explicit RandomClients(unsigned seed) : dice_(seed) {}
+  // Returns the first second in which the edge counts as closed.
+  std::optional<int> run(int seconds, double clients_per_second, bool is_probed) {
+    std::optional<int> closed_at;
+    for (int second = 1; second <= seconds; ++second) {
+      unprobed_seconds_ = is_probed ? 0 : unprobed_seconds_ + 1;
+      totals_.is_probed_by_edges = unprobed_seconds_ < 3;
+      if (clients_per_second > 0)
+        totals_.new_connections[{443, 0}].sampled +=
+            std::poisson_distribution<unsigned>(clients_per_second)(dice_);
+      monitor_.record(totals_);
+      if (!closed_at && monitor_.is_closed()) closed_at = second;
+    }
+    return closed_at;
+  }
+  bool is_closed() const { return monitor_.is_closed(); }
+
+ private:
+  std::mt19937 dice_;
+  ClientTraffic totals_;
+  IngressMonitor monitor_;
+  int unprobed_seconds_ = 3;
+};
+
+TEST(IngressMonitor, AnEdgeIsClosedFromSoonAfterAllArrivalsEndUntilTheNextOne) {
+  for (unsigned seed = 0; seed < 40; ++seed) {
+    const double rate = seed % 2 == 0 ? 10 : 0.5;
+    RandomClients edge(seed);
+    ASSERT_EQ(edge.run(600, rate, true), std::nullopt);
+    edge.run(1, 100, true);
+    EXPECT_LE(edge.run(7200, 0, false).value_or(7200), rate > 1 ? 4 : 20) << seed;
+    EXPECT_TRUE(edge.is_closed()) << seed;
+    edge.run(1, seed % 4 < 2 ? 100 : 0, seed % 4 >= 2);
+    EXPECT_FALSE(edge.is_closed()) << seed;
+  }
+}
+
+TEST(IngressMonitor, PausesDuringAnotherRegionsLongOutageProveNothing) {
+  int mistakes = 0;
+  for (unsigned seed = 0; seed < 200; ++seed) {
+    const double rate = 0.05 * (1 + seed % 40);
+    RandomClients edge(seed);
+    edge.run(600, rate, true);
+    mistakes += edge.run(7200, rate, false) ? 1 : 0;
+  }
+  EXPECT_LE(mistakes, 2);
+}
+
+TEST(IngressMonitor, ClientsThatLeftBeforeTheProbesProveNothing) {
+  for (const int seconds : {10, 100, 599, 601, 5000}) {
+    RandomClients edge(1);
+    edge.run(600, 10, true);
+    edge.run(seconds, 0, true);
+    EXPECT_EQ(edge.run(3600, 0, false), std::nullopt) << seconds;
+  }
+}
+
+TEST(IngressMonitor, AnEdgeThatWasNeverProbedIsNeverClosed) {
+  RandomClients edge(1);
+  edge.run(600, 10, false);
+  EXPECT_EQ(edge.run(3600, 0, false), std::nullopt);
+}
+
+}  // namespace
+}  // namespace meridian::health
