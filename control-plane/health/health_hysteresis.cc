@@ -30,6 +30,12 @@ bool is_worse_anywhere(const From& from, const To& to) {
                         to.unreachable_from.begin(), to.unreachable_from.end());
 }
 
+// An observer also calls a region up while its first probes fail, but then abstains on the addresses.
+bool proves_service(const VoteTally& count) {
+  return count.state == wire::RegionHealthState::kUp && !count.votes.empty() && count.addresses &&
+         count.addresses->undecided.empty();
+}
+
 }  // namespace
 
 bool HealthHysteresis::are_all_down() const {
@@ -94,18 +100,19 @@ std::optional<wire::RegionHealthVerdict> HealthHysteresis::verdict_if_region_sta
   if (is_first || known.state != now.state || known.unreachable_from != now.unreachable_from) {
     const bool has_improved = is_first ? now.is_healthy() : is_worse_anywhere(now, known);
     if (!is_first && known.state == kUp && now.state != kUp) known.restarts.record_failure(now_ms);
-    if (known.state != kUp && now.state == kUp) known.restarts.record_recovery(now_ms);
+    const bool has_recovered = known.state != kUp && now.state == kUp;
+    if (has_recovered) known.restarts.record_recovery(now_ms);
     known = {now.state,
              now.unreachable_from,
              has_improved,
              {},
              0,
              known.restarts,
-             now.is_new && now.state != kUp,
+             is_first ? now.is_new && now.state != kUp : known.is_new && !has_recovered,
              known.doubt,
              known.outside_vote_ms};
   }
-  if (now.state == kUp && count.state == kUp && !count.votes.empty()) known.is_new = false;
+  if (now.state == kUp && proves_service(count)) known.is_new = false;
   if (!count.is_from_inside &&
       now_ms - std::exchange(known.outside_vote_ms, now_ms).value_or(now_ms) > settle_ms_)
     known.doubt.restart(settle_ms_);

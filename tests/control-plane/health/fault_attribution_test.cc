@@ -48,6 +48,24 @@ TEST(FaultAttribution, OfTwoRegionsThatFailEachOtherOnlyTheWorseIsBlamed) {
   }
 }
 
+TEST(HealthHysteresis, ARegionIsNewUntilItsAddressesHaveAnswered) {
+  for (const bool has_answered : {false, true}) {
+    HealthHysteresis hysteresis(1000, 0);
+    VoteTally count;
+    count.is_inconclusive = false;
+    count.is_conclusive = true;
+    count.votes = {{"eu", Health::kUp, ""}};
+    count.addresses.emplace().undecided.resize(has_answered ? 0 : 1);
+    hysteresis.verdict_if_changed("ap", nullptr, 0, count, 0);
+    hysteresis.mark_as_new("ap");
+    hysteresis.verdict_if_changed("ap", nullptr, 0, count, 100);
+    count.state = Health::kDead;
+    count.clarity = VoteClarity::kFails;
+    const auto verdict = hysteresis.verdict_if_changed("ap", nullptr, 0, count, 200);
+    EXPECT_EQ(verdict.value().is_new, !has_answered);
+  }
+}
+
 TEST(FaultAttribution, AnOldReportDoesNotDefendTheOriginsRegionAgainstRefusedConnections) {
   for (const bool is_refused : {false, true}) {
     for (const std::int64_t age_ms : {900, 1400}) {
