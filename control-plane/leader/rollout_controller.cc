@@ -23,6 +23,7 @@ void write_edges(std::span<const RolloutEdgeStatus> edges, const wire::FleetConf
     to.key("wanted").number(wanted == nullptr ? 0 : wanted->version);
     to.key("silent").boolean(core.has_stopped_reporting(now_ms, edge));
     if (edge.is_drained) to.key("drained").boolean(true);
+    if (edge.report && edge.report->draining) to.key("stopping").boolean(true);
     if (edge.report) to.key("version").number(edge.report->config_version);
     if (edge.report && edge.report->refused) {
       to.key("refused").begin_object().key("version").number(edge.report->refused->version);

@@ -84,12 +84,12 @@ StageProgress RolloutEvaluator::current_stage_progress(std::int64_t now_ms, cons
 
 // Returns true if the stage must wait for the edge. An edge that was already silent when the stage began is
 // skipped; it gets the version when it returns. An edge that went silent later may have failed because of the
-// version, so the stage waits for it, unless it was draining.
+// version, so the stage waits for it. An edge that is shutting down applies no version.
 bool RolloutEvaluator::must_wait_for_edge(std::int64_t now_ms, const RolloutEdgeStatus& edge,
                                           std::uint64_t version) const {
-  if (!edge.report || edge.is_absent) return false;
+  if (!edge.report || edge.is_absent || edge.report->draining) return false;
   if (!has_stopped_reporting(now_ms, edge)) return edge.report->config_version != version;
-  return edge.last_report_ms + silent_ms_ >= began_ms_ && !edge.report->draining;
+  return edge.last_report_ms + silent_ms_ >= began_ms_;
 }
 
 bool RolloutEvaluator::has_finished_startup_wait(std::int64_t now_ms,

@@ -132,7 +132,8 @@ bool is_rollout_in_progress(const wire::Json& status, std::uint64_t version) {
   for (const wire::Json& edge : edges->items()) {
     const wire::Json* const silent = edge.find("silent");
     const bool is_late = json_member_text(edge, "version") != json_member_text(edge, "wanted") &&
-                         edge.find("refused") == nullptr && edge.find("drained") == nullptr;
+                         edge.find("refused") == nullptr && edge.find("drained") == nullptr &&
+                         edge.find("stopping") == nullptr;
     if (is_late && silent != nullptr && !silent->as_bool()) return true;
   }
   return false;

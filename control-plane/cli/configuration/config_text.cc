@@ -26,7 +26,7 @@ void append_edge_row(const wire::Json& edge, std::vector<std::vector<std::string
   const wire::Json* const silent = edge.find("silent");
   const wire::Json* const refused = edge.find("refused");
   const std::string version = json_member_text(edge, "version"), wanted = json_member_text(edge, "wanted");
-  std::string state = version == wanted ? "ok" : "waiting";
+  std::string state = version == wanted ? "ok" : edge.find("stopping") != nullptr ? "stopping" : "waiting";
   if (refused != nullptr && json_member_text(*refused, "version") == wanted)
     state = "refused: " + json_member_text(*refused, "why");
   if (silent != nullptr && silent->as_bool()) state = "silent";

@@ -382,6 +382,15 @@ TEST(RolloutOfChangingFleet, DrainedEdgeRollsBackOnlyIfNoOtherEdgeServes) {
   }
 }
 
+TEST(RolloutOfChangingFleet, StoppingEdgeDelaysNothing) {
+  Fleet fleet({wire::RolloutStage{}});
+  fleet.edges[1].takes = false;
+  fleet.begin();
+  EXPECT_EQ(fleet.pass(1000).kind, Kind::kNone);
+  fleet.edges[1].seen.report->draining = true;
+  EXPECT_EQ(fleet.pass(1000).kind, Kind::kFinish);
+}
+
 TEST(RolloutOfChangingFleet, AbsentEdgesDelayNothing) {
   for (const std::size_t absent : {1U, 4U}) {
     Fleet fleet({wire::RolloutStage{}});

@@ -189,6 +189,21 @@ def test_drawn_changes_hurt_no_client_and_fail_no_command(fleet):
 
 
 @pytest.mark.skipif(not CAN_RUN_ALONE, reason="needs a PID namespace")
+def test_a_stopping_edge_delays_no_roll_out(fleet):
+    ip, gate = fleet.start_edge("a"), threading.Event()
+    fleet.start_edge("b")
+    fleet.apps[-1].say("/slow", lambda *call: gate.wait(PATIENCE_S) and Say(200, {}, "late")(*call))
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        running = pool.submit(fleet.get, ip, "/slow")
+        until(lambda: fleet.apps[-1].asked_for("/slow"))
+        fleet.edges["a"].signal(signal.SIGTERM)
+        until(lambda: "draining" in fleet.meridian("edge", "list"))
+        fleet.apply_version("--wait")
+        states = fleet.meridian("config", "status")
+        gate.set()
+        assert "stopping" in states and running.result()[1] == "late"
+
+
 def test_doctor_only_warns_of_a_replaced_pod(fleet):
     fleet.start_edge("a")
     replace_pod(fleet, "a")
