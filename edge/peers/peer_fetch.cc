@@ -12,6 +12,7 @@ namespace meridian::edge {
 namespace {
 
 constexpr int kGatewayTimeout = 504;
+constexpr std::int64_t kWaitCheckMs = 1000;
 
 // Returns true if the peer's response is stale, which means that the peer served it under stale-if-error.
 //
@@ -54,7 +55,8 @@ PeerFetch::PeerFetch(stats::ThreadCounters& counters, std::shared_ptr<WorkerPeer
       spec_(std::move(spec)),
       origin_(std::move(origin)),
       handler_(handler),
-      hedge_timer_(peers_->loop(), [this] { send_hedged_request(); }) {
+      hedge_timer_(peers_->loop(), [this] { send_hedged_request(); }),
+      wait_timer_(peers_->loop(), [this] { on_long_wait(); }) {
   spec_.peer_header.accepts_digest = true;
   peers_->peer_table().peer_request_counts().hedges.count_request(peers_->loop().now_ms());
   try_next_route_step();
@@ -134,7 +136,10 @@ void PeerFetch::start_attempt(const PeerRouteStep& step, upstream::UpstreamReque
   attempts_.push_back(
       std::make_unique<PeerRequestAttempt>(*this, *peers_, counters_, step, /*is_hedge=*/!attempts_.empty()));
   PeerRequestAttempt& added = *attempts_.back();
-  if (spec_.selector) spec_.selector->begin_attempt(describe_peer(step));
+  if (spec_.selector) {
+    spec_.selector->begin_attempt(describe_peer(step));
+    wait_timer_.arm(kWaitCheckMs);
+  }
   if (!added.is_origin_request()) request.site_requests = added.count_for_site(spec_.site_requests);
   added.set_fetch(added.is_origin_request() ? origin_(request, added)
                                             : peers_->upstream_group(step.edge).start_fetch(request, added));
@@ -159,6 +164,17 @@ void PeerFetch::send_hedged_request() {
   }
   counters_.add(stats::kHedges, stats::HedgeEnd::kSent);
   try_next_route_step();
+}
+
+// An edge that sends heartbeats meets no timeout, so only other requests can show that its wait is useless.
+void PeerFetch::on_long_wait() {
+  if (winner_ != nullptr || attempts_.empty()) return;
+  wait_timer_.arm(kWaitCheckMs);
+  PeerRequestAttempt& attempt = *attempts_.back();
+  if ((attempt.has_sent_heartbeat() || attempt.is_origin_request()) && spec_.selector->should_stop_waiting())
+    on_attempt_failed(
+        attempt, HopEnd::kOutrun,
+        {ErrorCode::kTimeout, ErrorSource::kOrigin, true, "the origin hangs for the other edge"});
 }
 
 // Cancels the hedge timer, because the peer is working on the request. Another edge would have to wait for

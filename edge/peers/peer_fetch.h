@@ -130,6 +130,7 @@ class PeerFetch final : public upstream::UpstreamFetch {
   bool is_route_exhausted() const { return next_ >= route_.size + (origin_ ? 1 : 0); }
   void arm_hedge_timer(const PeerRequestAttempt& attempt);
   void send_hedged_request();
+  void on_long_wait();
   void select_winning_attempt(PeerRequestAttempt& attempt);
   void drop_attempt(PeerRequestAttempt& attempt);
   void verify_body(std::optional<std::uint64_t> length);
@@ -152,6 +153,7 @@ class PeerFetch final : public upstream::UpstreamFetch {
   std::optional<Route> failed_route_;
   bool is_unprocessed_ = false;
   Timer hedge_timer_;
+  Timer wait_timer_;
   upstream::FetchDiagnostics no_info_;
 };
 

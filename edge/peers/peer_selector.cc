@@ -44,13 +44,27 @@ PeerSelector::Use PeerSelector::choose_use(const Peer& peer, bool is_cache_only)
     left_route_ = route;
     return Use::kCacheOnly;
   }
-  return should_avoid(outcomes_.misses, peer.name, has_avoided_misses_) ? Use::kCacheOnly : Use::kFull;
+  if (!should_avoid(outcomes_.misses, peer.name, has_avoided_misses_)) return Use::kFull;
+  if (avoided_region_.empty()) avoided_region_ = peer.other_region;
+  return Use::kCacheOnly;
 }
 
 void PeerSelector::begin_attempt(const Peer& peer) {
-  edge_ = peer.name;
+  peer_ = peer;
   is_running_ = true;
+  is_overdue_ = false;
   started_ms_ = clock_.mono_ms();
+}
+
+bool PeerSelector::should_stop_waiting() {
+  const std::int64_t now_ms = clock_.mono_ms(), waited_ms = now_ms - started_ms_;
+  const bool should_stop = !peer_.name.empty() && outcomes_.misses.is_faster_elsewhere(
+                                                      class_, hash_bytes(peer_.name), waited_ms, now_ms);
+  if ((should_stop || outcomes_.misses.is_overdue(class_, waited_ms)) && !std::exchange(is_overdue_, true)) {
+    is_fetched_ = true;
+    record_outcome(Breakers::Outcome::kCancelled);
+  }
+  return should_stop;
 }
 
 bool PeerSelector::should_repeat(const Peer& peer, int status, Source source) {
@@ -71,7 +85,7 @@ bool PeerSelector::should_repeat(const Peer& peer, int status, Source source) {
 }
 
 void PeerSelector::record_head(const Peer& peer, int status, Source source, bool is_timed) {
-  edge_ = peer.name;
+  peer_ = peer;
   is_fetched_ = source == Source::kOrigin;
   // The breakers leave errors to the monitors. An edge that sends a stale response has waited on purpose.
   if (status >= 400 || source == Source::kStaleAfterError) is_running_ = false;
@@ -100,19 +114,25 @@ void PeerSelector::set_paused(bool is_paused) {
 }
 
 void PeerSelector::end_attempt(Breakers::Outcome outcome) {
-  if (!std::exchange(is_running_, false)) return;
+  if (std::exchange(is_running_, false) && (!is_overdue_ || outcome == Breakers::Outcome::kServed))
+    record_outcome(outcome);
+}
+
+void PeerSelector::record_outcome(Breakers::Outcome outcome) {
   const std::int64_t now_ms = clock_.mono_ms();
   const auto transfer_ms = static_cast<std::int64_t>(body_bytes_ / kUsualBytesPerMs);
   const Breakers::Attempt attempt{
       outcome, std::max<std::int64_t>(paused_ms_.value_or(now_ms) - started_ms_ - transfer_ms, 0)};
   if (has_avoided_hits_) outcomes_.hits.record(class_, kDetour, attempt, now_ms);
-  if (has_avoided_misses_ && (is_fetched_ || edge_.empty()))
+  // The edges of a region share their path to the origin, so the next of them is no detour.
+  const bool is_same_path = !avoided_region_.empty() && peer_.other_region == avoided_region_;
+  if (has_avoided_misses_ && !is_same_path && (is_fetched_ || peer_.name.empty()))
     outcomes_.misses.record(class_, kDetour, attempt, now_ms);
-  if (edge_.empty()) return;
-  if (is_fetched_) outcomes_.misses.record(class_, hash_bytes(edge_), attempt, now_ms);
+  if (peer_.name.empty()) return;
+  if (is_fetched_) outcomes_.misses.record(class_, hash_bytes(peer_.name), attempt, now_ms);
   // A fast miss has crossed the same path as a hit.
   if (!is_fetched_ || (outcome == Breakers::Outcome::kServed && attempt.waited_ms < Breakers::kLongWaitMs))
-    outcomes_.hits.record(class_, hash_bytes(edge_), attempt, now_ms);
+    outcomes_.hits.record(class_, hash_bytes(peer_.name), attempt, now_ms);
 }
 
 }  // namespace meridian::edge

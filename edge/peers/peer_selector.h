@@ -44,6 +44,9 @@ class PeerSelector {
   Use choose_use(const Peer& peer, bool is_cache_only);
   // Only the first outcome of an attempt counts.
   void begin_attempt(const Peer& peer);
+  // Call from time to time while the attempt's edge, or this one, waits for the origin. Returns true if the
+  // request should take the next route.
+  bool should_stop_waiting();
   // Returns true if the peer's response should be dropped in favour of the next route.
   bool should_repeat(const Peer& peer, int status, Source source);
   // `is_timed` is false for a body that may pause and end at any time.
@@ -63,12 +66,14 @@ class PeerSelector {
   void record_status(const Peer& peer, int status, bool is_fetched);
   bool should_avoid(Breakers& breakers, std::string_view edge, bool& has_avoided);
   void end_attempt(Breakers::Outcome outcome);
+  void record_outcome(Breakers::Outcome outcome);
 
   const Clock& clock_;
   PeerOutcomes& outcomes_;
   const std::string_view site_;
   const upstream::RequestClass class_;
-  std::string_view edge_;
+  Peer peer_;                                 // of the latest attempt
+  std::string_view avoided_region_;           // the other region of the first edge that a miss has avoided
   std::optional<Monitor::Route> left_route_;  // its other edges are skipped
   // The first error that has led to a repetition.
   struct RepeatedError {
@@ -78,6 +83,7 @@ class PeerSelector {
   std::optional<RepeatedError> repeated_;
   bool has_avoided_hits_ = false, has_avoided_misses_ = false;
   bool is_running_ = false, is_fetched_ = false;
+  bool is_overdue_ = false;      // the attempt has counted as a failure, and still runs
   std::int64_t started_ms_ = 0;  // moves forward by the time for which the reader pauses
   std::optional<std::int64_t> paused_ms_;
   std::uint64_t body_bytes_ = 0;

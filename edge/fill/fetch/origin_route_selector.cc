@@ -75,6 +75,7 @@ void OriginRouteSelector::record_repetition(const http::ResponseHead& head) {
 void OriginRouteSelector::begin_attempt(const OptionalRelay* relay) {
   route_ = route_through(relay);
   is_alternative_ = relay != nullptr && relay->is_alternative();
+  is_overdue_ = false;
   record_progress();
 }
 
@@ -93,10 +94,13 @@ void OriginRouteSelector::record_head(const http::ResponseHead& head, std::optio
   if (no_body || head.status >= 300 || kind > upstream::ResponseKind::kUnsized) record_success();
 }
 
-void OriginRouteSelector::record_waiting_write() {
+bool OriginRouteSelector::should_stop_waiting() {
+  if (!route_) return false;
   const std::int64_t waited_ms = now_ms() - progress_ms_;
-  if (route_ && waited_ms >= Breakers::kOverdueWriteMs && !std::exchange(is_overdue_, true))
+  const bool should_stop = !is_probe_ && breakers().is_faster_elsewhere(class_, *route_, waited_ms, now_ms());
+  if ((should_stop || breakers().is_overdue(class_, waited_ms)) && !std::exchange(is_overdue_, true))
     breakers().record(class_, *route_, {Outcome::kCancelled, waited_ms}, now_ms());
+  return should_stop;
 }
 
 bool OriginRouteSelector::should_leave_slow_relay() {

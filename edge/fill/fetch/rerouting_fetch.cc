@@ -103,6 +103,14 @@ bool ReroutingFetch::try_start_optional_relay_fetch(const upstream::UpstreamRequ
   return true;
 }
 
+bool ReroutingFetch::try_replace_direct_fetch() {
+  http::RequestHead head;
+  if (!is_repeatable_ || !try_start_optional_relay_fetch(request_.build_origin_request(head, conditions_)))
+    return false;
+  direct_.reset();
+  return true;
+}
+
 void ReroutingFetch::poll_relay_return() {
   http::RequestHead head;
   const upstream::UpstreamRequest direct = request_.build_origin_request(head, conditions_);
@@ -168,7 +176,7 @@ void ReroutingFetch::on_origin_response_overdue() {
     return on_relay_error(
         {ErrorCode::kTimeout, ErrorSource::kOrigin, false, "the relay did not respond in time"});
   if (!direct_) return;
-  if (!is_repeatable_ && is_request_sent()) selector_.record_waiting_write();
+  if (is_request_sent() && selector_.should_stop_waiting() && try_replace_direct_fetch()) return;
   reachability_.record_relay_user();
   const bool is_broken = reachability_.current_path_fault() == NetworkPathFault::kNoConnection;
   if (is_broken && is_repeatable_ && try_start_relay_fetch()) return;
@@ -232,13 +240,9 @@ void ReroutingFetch::accept_direct_response() {
 
 void ReroutingFetch::on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length,
                              bool no_body) {
-  const bool repeats = is_repeatable_ && selector_.is_failed_trial(head.status);
+  const bool repeats = selector_.is_failed_trial(head.status);
   selector_.record_head(head, length, no_body);
-  if (repeats) {
-    http::RequestHead again;
-    if (try_start_optional_relay_fetch(request_.build_origin_request(again, conditions_)))
-      return direct_.reset();
-  }
+  if (repeats && try_replace_direct_fetch()) return;
   if (try_repeat_refusal(head.status)) return direct_.reset();
   accept_direct_response();
   scope_.site().origins->relay_preference().record_direct_status(head.status);

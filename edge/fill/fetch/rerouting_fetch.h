@@ -79,6 +79,7 @@ class ReroutingFetch final : public upstream::UpstreamFetch, private upstream::F
   std::int64_t now_ms() const { return scope_.context.loop().now_ms(); }
   bool try_start_optional_relay_fetch(const upstream::UpstreamRequest& direct);
   void start_on_working_path(const upstream::UpstreamRequest& direct);
+  bool try_replace_direct_fetch();
   void poll_relay_return();
   void start_direct_fetch(const upstream::UpstreamRequest& request);
   bool has_untried_relay();

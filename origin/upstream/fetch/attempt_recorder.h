@@ -35,7 +35,7 @@ class AttemptRecorder {
     class_.reset();  // A good status must not count afterwards.
   }
   void record_waiting_write(std::size_t target, std::int64_t waited_ms, std::int64_t now_ms) {
-    if (waited_ms >= RequestClassBreakers::kOverdueWriteMs && !is_overdue_) {
+    if (waited_ms >= RequestClassBreakers::kOverdueMs && !is_overdue_) {
       record_class(target, {Outcome::kCancelled, waited_ms}, now_ms);
       is_overdue_ = true;
     }

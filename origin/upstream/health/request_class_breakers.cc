@@ -84,6 +84,12 @@ bool RequestClassBreakers::is_served_elsewhere(const RequestClass& request, Dest
   });
 }
 
+bool RequestClassBreakers::is_faster_elsewhere(const RequestClass& request, Destination destination,
+                                               std::int64_t waited_ms, std::int64_t now_ms) {
+  return has_failures() && request.is_read() && waited_ms >= kLongWaitMs &&
+         !slow_classes_.contains(request.name(0), now_ms) && is_served_elsewhere(request, destination);
+}
+
 bool RequestClassBreakers::diverts_reads(Destination from, Destination to) {
   const MutexLock lock(mutex_);
   return std::ranges::any_of(breakers_, [from, to](const Breaker& each) {
@@ -106,12 +112,12 @@ void RequestClassBreakers::record(const RequestClass& request, Destination desti
   if (slowdowns_ == Slowdowns::kAvoid && !is_write && attempt.outcome == Outcome::kServed &&
       try_record_slowdown(request, destination, attempt.waited_ms, now_ms))
     return;
-  const bool is_overdue =
-      is_write && attempt.outcome != Outcome::kFailed && attempt.waited_ms >= kOverdueWriteMs;
+  const bool is_overdue_write =
+      is_write && attempt.outcome != Outcome::kFailed && attempt.waited_ms >= kOverdueMs;
   if (attempt.waited_ms >= kLongWaitMs) {
     // Every overdue write counts as a failure at first, so its success must excuse the sibling paths too.
     if (attempt.outcome == Outcome::kServed) {
-      slow_classes_.add(request.name(is_overdue ? 1 : 0), now_ms + kClassMemoryMs);
+      slow_classes_.add(request.name(is_overdue_write ? 1 : 0), now_ms + kClassMemoryMs);
     } else if (!slow_classes_.contains(request.name(0), now_ms) &&
                !(is_write && slow_classes_.contains(request.name(1), now_ms))) {
       attempt.outcome = Outcome::kFailed;
@@ -121,10 +127,10 @@ void RequestClassBreakers::record(const RequestClass& request, Destination desti
     return;
   const MutexLock lock(mutex_);
   if (attempt.outcome == Outcome::kServed)
-    record_success(request, destination, is_overdue, now_ms);
+    record_success(request, destination, is_overdue_write, now_ms);
   else
-    record_failure(request, destination, is_overdue ? FailureKind::kOverdueWrite : FailureKind::kOrdinary,
-                   now_ms);
+    record_failure(request, destination,
+                   is_overdue_write ? FailureKind::kOverdueWrite : FailureKind::kOrdinary, now_ms);
   erase_unused(now_ms);
 }
 
@@ -149,11 +155,11 @@ bool RequestClassBreakers::try_record_slowdown(const RequestClass& request, Dest
 }
 
 void RequestClassBreakers::record_success(const RequestClass& request, Destination destination,
-                                          bool is_overdue, std::int64_t now_ms) {
+                                          bool is_overdue_write, std::int64_t now_ms) {
   for (Breaker& each : breakers_) {
     if (!each.covers(request)) continue;
     if (each.destination == destination) {
-      if (is_overdue && each.overdue_writes > 0) {
+      if (is_overdue_write && each.overdue_writes > 0) {
         --each.overdue_writes;
         each.score -= kFailurePoints;
       }

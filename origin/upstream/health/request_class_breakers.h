@@ -30,8 +30,8 @@ class RequestClassBreakers {
   };
   // Clients give up long before the timeouts of a fetch. After such a wait, that counts as a failure.
   static constexpr std::int64_t kLongWaitMs = 1500;
-  // A write continues when its client has left, so it counts as cancelled after this wait.
-  static constexpr std::int64_t kOverdueWriteMs = 5000;
+  // A write continues when its client has left, and a browser waits for minutes. See is_overdue().
+  static constexpr std::int64_t kOverdueMs = 5000;
 
   // A slowdown is a long wait for a read whose class is usually fast. Avoiding it suits only destinations
   // that give the same responses: a backup origin may be fast because it has only an error page.
@@ -55,6 +55,14 @@ class RequestClassBreakers {
   // Returns true if the request's class avoids the destination and is served elsewhere. A trial that has
   // failed there is then worth repeating.
   bool is_served_elsewhere(const RequestClass& request, Destination destination) EXCLUDES(mutex_);
+  // Returns true if a request that still waits should be recorded as cancelled now. A read of an unknown
+  // class may be a long poll.
+  bool is_overdue(const RequestClass& request, std::int64_t waited_ms) const {
+    return waited_ms >= kOverdueMs && (!request.is_read() || fast_classes_.contains(request.name(0)));
+  }
+  // Returns true if a read that still waits would be served sooner by a repetition elsewhere.
+  bool is_faster_elsewhere(const RequestClass& request, Destination destination, std::int64_t waited_ms,
+                           std::int64_t now_ms) EXCLUDES(mutex_);
   // Returns true if a whole class of GETs avoids one destination, and the other one has served it last.
   bool diverts_reads(Destination from, Destination to) EXCLUDES(mutex_);
   // Returns the name of the widest class that avoids the destination and is served elsewhere, or "".
@@ -87,7 +95,7 @@ class RequestClassBreakers {
     void add_failure(const RequestClass& request, FailureKind kind, std::int64_t now_ms);
   };
   Breaker* find(const RequestClass& request, std::size_t level, Destination destination) REQUIRES(mutex_);
-  void record_success(const RequestClass& request, Destination destination, bool is_overdue,
+  void record_success(const RequestClass& request, Destination destination, bool is_overdue_write,
                       std::int64_t now_ms) REQUIRES(mutex_);
   void record_failure(const RequestClass& request, Destination destination, FailureKind kind,
                       std::int64_t now_ms) REQUIRES(mutex_);
