@@ -88,7 +88,12 @@ class MovedHostDetector::WatchedStream final : public Stream {
     }
     return listing_->should_retire();
   }
-  void record_response(bool is_error) override { listing_->record_response(is_error); }
+  void record_response(bool is_error) override {
+    listing_->record_response(is_error);
+    const auto detector = detector_.lock();
+    if (detector && detector->record_response_and_check_failing(peer_address(), is_error))
+      detector->refresh(host_, port_);
+  }
 
   void set_handler(StreamHandler* handler) override { stream_->set_handler(handler); }
   void set_interest(bool readable, bool writable) override { stream_->set_interest(readable, writable); }
@@ -200,19 +205,24 @@ bool MovedHostDetector::record_answer_and_check_rotation(const std::string& host
   return history.is_rotating;
 }
 
+bool MovedHostDetector::record_response_and_check_failing(const SocketAddress& address, bool is_error) {
+  const bool has_failed = std::erase(failing_, address) > 0;
+  if (!is_error) return false;
+  if (failing_.size() == kMaxFailing) failing_.erase(failing_.begin());
+  failing_.push_back(address);
+  return has_failed;
+}
+
 void MovedHostDetector::update_listing(std::shared_ptr<Listing> listing, const std::string& host,
                                        std::uint16_t port) {
   const auto place = listing_lookups_.emplace(listing_lookups_.end());
-  const bool ignores_ttl = listing->gets_only_errors();
   Resolver::Done done = [this, place, host, port,
                          listing = std::move(listing)](const Result<std::vector<SocketAddress>>& found) {
     listing->record_answer(found, found && record_answer_and_check_rotation(host, port, *found),
                            loop_.now_ms());
     listing_lookups_.erase(place);
   };
-  auto lookup = ignores_ttl ? resolver_.resolve_again(host, port, std::move(done))
-                            : resolver_.resolve(host, port, std::move(done));
-  if (lookup) *place = std::move(lookup);
+  if (auto lookup = resolver_.resolve(host, port, std::move(done))) *place = std::move(lookup);
 }
 
 void MovedHostDetector::refresh(const std::string& host, std::uint16_t port) {

@@ -14,9 +14,11 @@ from edge_fixtures import Edge
 from lab import lab  # noqa: F401  (fixture)
 
 # Answers on all addresses, with the server's address and the client's port. /STATUS/ADDRESS gets that status at that address.
+# With a further /close, the response ends the connection.
 APP = """
 const answer = (request, response) => request.resume().on("end", () => {
-  const [, status, address] = request.url.split("/");
+  const [, status, address, close] = request.url.split("/");
+  if (close) response.setHeader("Connection", "close");
   response.statusCode = address === request.socket.localAddress ? Number(status) : 200;
   response.end(`${request.socket.localAddress} ${request.socket.remotePort}`);
 });
@@ -103,6 +105,14 @@ def test_connections_that_get_only_errors_leave_a_removed_address_before_its_ttl
         assert origins.post(name) == (200, connection)
     origins.move(NEW, NEW)
     until(lambda: all([origins.post(name, targets[name])[0] == 200 for name in names]))
+
+
+def test_errors_cause_a_new_lookup_even_if_each_has_its_own_connection(named_origins):
+    origins = named_origins(ttl=3600)
+    target = f"/404/{origins.address('http1', OLD)}/close"
+    assert origins.post("http1", target)[0] == 404
+    origins.move(NEW, NEW)
+    until(lambda: origins.post("http1", target)[0] == 200)
 
 
 @pytest.mark.long
