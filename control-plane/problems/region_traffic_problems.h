@@ -18,12 +18,12 @@ struct RegionSituation {
 
   std::string name;
   bool is_up = true;         // by its verdict
-  bool is_serving = true;    // all its edges report, no address has a fault, and it is not drained
+  bool is_serving = true;    // all its edges report, and no address has a fault
   bool lacks_edges = false;  // DNS could send clients to it, but no edge has joined
   bool is_voted_ill = false;
   std::string doubt = {};  // see VoteTally
   double rate = 0;
-  double map_share = 0;  // the share of all areas that the map sends to it
+  double map_share = 0;  // the share of all areas that DNS is known to send to it
   double planned_rate = 0;
   double capacity = 0;  // 0 means no limit
   Ports client_ports = {};

@@ -115,10 +115,11 @@ std::vector<FleetProblem> ProblemMonitor::detect_problems(std::vector<ReportingE
     verdicts.emplace(region, kept.verdict);
   append(detect_address_problems(probed_, verdicts,
                                  state.config_history().current_fleet_config().rollout() != nullptr));
-  append(region_traffic_.detect(situations_.collect(state, regions, evaluated_ms_), evaluated_ms_));
+  std::optional<FleetProblem> restored = held_ == nullptr ? std::nullopt : held_->detect_problem();
+  append(region_traffic_.detect(situations_.collect(state, regions, restored.has_value(), evaluated_ms_),
+                                evaluated_ms_));
   if (memory_ != nullptr) memory_->add_problems(found);
-  if (auto restored = held_ == nullptr ? std::nullopt : held_->detect_problem())
-    found.push_back(*std::move(restored));
+  if (restored) found.push_back(*std::move(restored));
   append(clocks_.detect_wrong_clocks(log_.local_node_name(), edges));
   append(merge_reported_problems(edges));
   itemized_.name_servers = name_servers_.evaluate(found, evaluated_ms_);

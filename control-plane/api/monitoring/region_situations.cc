@@ -8,7 +8,7 @@ namespace meridian::control {
 
 std::vector<RegionSituation> RegionSituations::collect(const ClusterState& state,
                                                        const std::map<std::string, RegionTotals>& totals,
-                                                       std::int64_t now_ms) {
+                                                       bool is_restored, std::int64_t now_ms) {
   // Reading the map takes milliseconds in a large fleet.
   constexpr std::int64_t kReadIntervalMs = 5000;
   if (now_ms >= next_read_ms_) {
@@ -26,8 +26,9 @@ std::vector<RegionSituation> RegionSituations::collect(const ClusterState& state
     region.name = health.name;
     region.is_up = kept == nullptr || kept->verdict.state == wire::RegionHealthState::kUp;
     region.is_serving = health.edges > 0 && health.reporting_edges == health.edges &&
-                        (kept == nullptr || kept->verdict.faults.empty()) &&
-                        !state.steering_state().drains().contains(health.name);
+                        (kept == nullptr || kept->verdict.faults.empty());
+    // In both cases, name servers may have moved more clients than the logged map has.
+    if (is_restored || state.steering_state().drains().contains(health.name)) region.map_share = 0;
     region.is_voted_ill = health.count.state == wire::RegionHealthState::kIll;
     region.lacks_edges = health.is_judged && !health.has_joined;
     region.doubt = health.count.doubt;

@@ -18,8 +18,9 @@ class RegionSituations {
   RegionSituations(const HealthController& health, const SteeringMapController& maps)
       : health_(health), maps_(maps) {}
 
+  // `is_restored` is true while the fleet holds a newer state than the log's.
   std::vector<RegionSituation> collect(const ClusterState& state,
-                                       const std::map<std::string, RegionTotals>& totals,
+                                       const std::map<std::string, RegionTotals>& totals, bool is_restored,
                                        std::int64_t now_ms);
 
  private:

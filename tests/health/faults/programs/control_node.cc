@@ -50,7 +50,7 @@ class ControlNode final : public Program {
     const control::ClusterState& state = *log_.state();
     const std::int64_t now_ms = network_.now_ms();
     const auto totals = control::edge_totals_by_region(state.membership().edges(), reports_, now_ms);
-    for (const auto& problem : problems_.detect(situations_.collect(state, totals, now_ms), now_ms))
+    for (const auto& problem : problems_.detect(situations_.collect(state, totals, false, now_ms), now_ms))
       regions.insert(problem.regions.begin(), problem.regions.end());
     for (const auto& [region, record] : state.region_health_verdicts().verdicts_by_region()) {
       if (!record.verdict.is_healthy() || !record.verdict.faults.empty()) regions.insert(region);
