@@ -164,6 +164,24 @@ TEST(RequestClassBreakers, FastReadsAvoidASlowdownOnlyWhileAnotherDestinationIsF
   }
 }
 
+TEST(RequestClassBreakers, LongPollsThatOftenReturnAtOnceKeepTheirDestination) {
+  const RequestClass poll("GET", false, "/events");
+  for (unsigned seed = 0; seed < 64; ++seed) {
+    RequestClassBreakers breakers(1000, RequestClassBreakers::Slowdowns::kAvoid);
+    std::mt19937 random(seed);
+    int moved = 0;
+    for (std::int64_t now_ms = 0; now_ms < 6'000'000; now_ms += 30'000) {
+      const RequestClassBreakers::Destination destination = breakers.try_admit(poll, 0, now_ms) ? 0 : 1;
+      moved += destination == 0 ? 0 : 1;
+      const std::int64_t waited_ms = now_ms < 300'000 || random() % 4 == 0 ? 20 : 25'000;
+      if (destination == 0 && breakers.is_overdue(poll, waited_ms))
+        breakers.record(poll, 0, {ClassOutcome::kCancelled, 5000}, now_ms + 5000);
+      breakers.record(poll, destination, {ClassOutcome::kServed, waited_ms}, now_ms + waited_ms);
+    }
+    EXPECT_LE(moved, 10) << "seed " << seed;
+  }
+}
+
 TEST(RequestClassBreakers, SlowWritesThatSucceedTakeBackNoErrors) {
   RequestClassBreakers breakers;
   const RequestClass request("POST", false, "/chat");
