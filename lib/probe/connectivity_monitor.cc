@@ -90,9 +90,16 @@ bool is_lost_region(const health::RegionProbeResults& region) {
   });
 }
 
-// Returns true if the observer has lost all regions, and one fault of its own is the simpler explanation.
+bool refuses_probes(const health::RegionProbeResults& region) {
+  return std::ranges::all_of(region.addresses,
+                             [](const auto& each) { return each.probes->was_last_failure_refusal(); });
+}
+
+// Returns true if the observer has lost all regions, and one fault of its own is the simpler explanation. One
+// fault does not cause both refusals and timeouts.
 bool has_lost_several_regions(ProbedRegions regions) {
-  return regions.size() > 1 && std::ranges::all_of(regions, is_lost_region);
+  return regions.size() > 1 && std::ranges::all_of(regions, is_lost_region) &&
+         std::ranges::all_of(regions, refuses_probes) == std::ranges::any_of(regions, refuses_probes);
 }
 
 // Returns true if the observer has lost all regions except its own, and something else besides one region.

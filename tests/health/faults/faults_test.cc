@@ -127,6 +127,10 @@ TEST(GeneratedFaults, ClientsKeepTheirHitsIfTheOriginsRegionIsClosed) {
     EXPECT_EQ(search({.from = seed, .schedules = 1}), 0U);
 }
 
+TEST(GeneratedFaults, ClientsKeepTheLastRegionWhileOthersRefuseOrTimeOut) {
+  EXPECT_EQ(search({.schedules = test::rounds(30), .draw = draw_last_region_schedule}), 0U);
+}
+
 TEST(GeneratedFaults, EarlierOutagesDoNotDelayTheNextFailover) {
   EXPECT_EQ(search({.schedules = test::rounds(15), .draw = draw_successive_schedule}), 0U);
 }
@@ -177,6 +181,8 @@ int main(int argc, char** argv) {
       options.draw = meridian::faults::draw_flapping_schedule;
     } else if (flag == "--successive") {
       options.draw = meridian::faults::draw_successive_schedule;
+    } else if (flag == "--last-region") {
+      options.draw = meridian::faults::draw_last_region_schedule;
     } else if (flag == "--no-hits") {
       options.draw = meridian::faults::draw_schedule_without_hits;
     } else if (flag == "--hard") {
@@ -188,9 +194,9 @@ int main(int argc, char** argv) {
     } else if (numbers.contains(flag) && i + 1 < argc) {
       *numbers.at(flag) = std::strtoull(argv[++i], nullptr, 10);
     } else {
-      std::cerr
-          << "usage: faults_test [--seed N | --schedules N [--from N] [--examples N] [--until-found] "
-             "[--hard | --only-hits | --last-hits]] [--flapping | --successive | --no-hits] [--timing N]\n";
+      std::cerr << "usage: faults_test [--seed N | --schedules N [--from N] [--examples N] [--until-found] "
+                   "[--hard | --only-hits | --last-hits]] [--flapping | --successive | --last-region | "
+                   "--no-hits] [--timing N]\n";
       return 2;
     }
   }

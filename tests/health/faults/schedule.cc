@@ -186,6 +186,28 @@ Schedule draw_successive_schedule(std::uint64_t seed) {
   return schedule;
 }
 
+Schedule draw_last_region_schedule(std::uint64_t seed) {
+  sim::Dice dice(seed, "last region");
+  Schedule schedule;
+  const Topology& fleet = schedule.fleet;
+  while (fleet.regions < 3 || fleet.place_of(fleet.origin) >= fleet.regions)
+    schedule.fleet = draw_topology(dice);
+  const std::size_t lost = fleet.place_of(fleet.origin);
+  const std::size_t last = (lost + 1 + dice.below(fleet.regions - 1)) % fleet.regions;
+  const std::int64_t at_ms = Schedule::kWarmMs + draw_time_ms(dice, 250, 1000);
+  schedule.last_region = last;
+  schedule.has_hits = true;
+  schedule.end_ms = at_ms + 2 * kFailoverMs;
+  NetworkFault& cut = schedule.network_faults.emplace_back();
+  static_cast<Fault&>(cut) = {at_ms, kNeverMs, fleet.hosts_in(lost), fleet.place_name(lost) + " loss=100%"};
+  cut.towards = ~cut.where;
+  cut.effect.loss = 1;
+  const HostSet killed = fleet.hosts_with(Role::kEdge) & ~cut.where & ~fleet.hosts_in(last);
+  schedule.program_faults.push_back(
+      {{at_ms, kNeverMs, killed, "edges killed except in " + fleet.place_name(last)}});
+  return schedule;
+}
+
 Schedule Schedule::averaged() const {
   Schedule graded = *this;
   for (NetworkFault& fault : graded.network_faults) {

@@ -87,6 +87,7 @@ struct Schedule {
   bool is_quiet = false;  // an edge gets one request in two seconds, too few to judge a port by
   // Three in four requests are cache hits, and clients give up on a hanging miss before the edge does.
   bool has_hits = false;
+  std::optional<std::size_t> last_region;  // it still serves its cache, and no other region serves anything
 
   Impairment impairment(const Flow& flow, Sender sender, std::size_t bytes, std::int64_t at_ms) const;
   ProgramState state_of(HostId host, std::int64_t at_ms) const;
@@ -105,5 +106,7 @@ Schedule draw_flapping_schedule(std::uint64_t seed);
 // Draws three to five regions that are killed or cut off one after another. The first may stay down. Each
 // failover must be as quick as the manual says of a single one.
 Schedule draw_successive_schedule(std::uint64_t seed);
+// Draws three to five regions. The one with the origin is cut off, and all others but one lose their edges.
+Schedule draw_last_region_schedule(std::uint64_t seed);
 
 }  // namespace meridian::faults
