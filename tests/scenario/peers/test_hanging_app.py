@@ -3,7 +3,6 @@
 import concurrent.futures
 import contextlib
 import threading
-import time
 
 import pytest
 
@@ -22,7 +21,7 @@ ROUTES = pytest.mark.parametrize("edges, shield, asked", [(1, "", "r1-e1"), (1, 
 
 @contextlib.contextmanager
 def misses_while_app_hangs(served, app, is_enough):
-    """Starts four misses a second until `is_enough(futures)`. The app answers them when the context ends."""
+    """Starts a miss whenever the last is answered or slow, until `is_enough(futures)`. The app answers when the context ends."""
     for _ in range(16):
         miss(served)
     gate, started = threading.Event(), []
@@ -30,7 +29,7 @@ def misses_while_app_hangs(served, app, is_enough):
 
     def start_another():
         started.append(pool.submit(miss, served))
-        time.sleep(0.25)
+        concurrent.futures.wait(started[-1:], timeout=0.25)
         return is_enough(started)
 
     with concurrent.futures.ThreadPoolExecutor(256) as pool:
