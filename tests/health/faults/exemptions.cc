@@ -74,9 +74,9 @@ bool AvailableEvidence::has_witness_of_service(HostId edge, const Service& servi
 
 bool AvailableEvidence::hears_of_clients(HostId edge) const {
   return std::ranges::any_of(observers_, [&](HostId each) {
-    return each == edge || (fleet_.hosts[each].role == Role::kNameServer &&
-                            fleet_.place_of(each) == fleet_.place_of(edge) &&
-                            carries_reports({each, edge, fleet_.ports.front()}));
+    return each == edge ||
+           (fleet_.hosts[each].role == Role::kNameServer && fleet_.place_of(each) == fleet_.place_of(edge) &&
+            carries_reports({each, edge, fleet_.ports.front()}));
   });
 }
 
