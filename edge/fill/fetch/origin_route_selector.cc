@@ -103,11 +103,6 @@ bool OriginRouteSelector::should_stop_waiting() {
   return should_stop;
 }
 
-bool OriginRouteSelector::should_leave_slow_relay() {
-  return route_ && !is_alternative_ && !is_probe_ && class_.is_read() &&
-         breakers().record_waiting_read(class_, *route_, kDirectRoute, now_ms());
-}
-
 bool OriginRouteSelector::is_failed_trial(int status) const {
   if (status < 500 || !route_) return false;
   // Observers would blame this edge for the error of its relay.

@@ -32,11 +32,9 @@ class OriginRouteSelector {
   void discard_attempt() { route_.reset(); }
   // Returns true if another route would serve the request. Call before record_head().
   bool is_failed_trial(int status) const;
-  // Call from time to time while a request that has been sent directly waits for its response. Returns true
+  // Call from time to time while a request that has been sent waits for its response. Returns true
   // if it should be repeated on another route.
   bool should_stop_waiting();
-  // Call once when a read has waited at its relay for kLongWaitMs. Returns true if it should go directly.
-  bool should_leave_slow_relay();
   void record_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body);
   void record_progress() { progress_ms_ = now_ms(); }
   void set_paused(bool is_paused) {

@@ -99,7 +99,7 @@ bool ReroutingFetch::try_start_optional_relay_fetch(const upstream::UpstreamRequ
   relay_ = request_.send_to_relay(optional_relay_->route_step(), true, conditions_, relay_handler_);
   // The relay's connection has no timeout while it waits for more of the body.
   if (request_.has_body()) stall_timer_.arm(scope_.site().origin_options.between_bytes_timeout_ms);
-  if (is_repeatable_) stall_timer_.arm(upstream::RequestClassBreakers::kLongWaitMs);
+  if (is_repeatable_) stall_timer_.arm(kStallCheckMs);
   return true;
 }
 
@@ -171,8 +171,9 @@ bool ReroutingFetch::has_other_network_path(const Error& error) {
 // Handles an origin that has not responded in time. Probes it on a new connection, to distinguish packet loss
 // from a slow origin. The direct request continues, because the origin may still respond.
 void ReroutingFetch::on_origin_response_overdue() {
-  if (uses_optional_relay() &&
-      (is_repeatable_ ? !has_head_ && selector_.should_leave_slow_relay() : awaits_optional_relay()))
+  const bool waits_at_relay = uses_optional_relay() && is_repeatable_ && !has_head_;
+  if (waits_at_relay && !selector_.should_stop_waiting()) return stall_timer_.arm(kStallCheckMs);
+  if (waits_at_relay || (!is_repeatable_ && awaits_optional_relay()))
     return on_relay_error(
         {ErrorCode::kTimeout, ErrorSource::kOrigin, false, "the relay did not respond in time"});
   if (!direct_) return;

@@ -64,12 +64,6 @@ bool RequestClassBreakers::try_admit(const RequestClass& request, Destination de
   return true;
 }
 
-bool RequestClassBreakers::record_waiting_read(const RequestClass& request, Destination destination,
-                                               Destination alternative, std::int64_t now_ms) {
-  return !has_failed(request, 0, alternative) &&
-         try_record_slowdown(request, destination, kLongWaitMs, now_ms);
-}
-
 bool RequestClassBreakers::has_failed(const RequestClass& request, std::size_t level,
                                       Destination destination) {
   const MutexLock lock(mutex_);

@@ -46,10 +46,6 @@ class RequestClassBreakers {
   bool try_admit(const RequestClass& request, Destination destination, std::int64_t now_ms) EXCLUDES(mutex_);
   void record(const RequestClass& request, Destination destination, Attempt attempt, std::int64_t now_ms)
       EXCLUDES(mutex_);
-  // Records a read that has waited for kLongWaitMs and still does. Returns true if that is a slowdown, and
-  // its class has not failed at `alternative`. A class that proves slow there too stops having slowdowns.
-  bool record_waiting_read(const RequestClass& request, Destination destination, Destination alternative,
-                           std::int64_t now_ms) EXCLUDES(mutex_);
   // Returns true if the request's class at this level has recently failed there.
   bool has_failed(const RequestClass& request, std::size_t level, Destination destination) EXCLUDES(mutex_);
   // Returns true if the request's class avoids the destination and is served elsewhere. A trial that has

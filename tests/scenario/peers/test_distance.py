@@ -11,7 +11,7 @@ import threading
 
 import pytest
 
-from conftest import PATIENCE_S, tries, until
+from conftest import tries, until
 from edge_fixtures import Edge
 from fleet import caches, certificates  # noqa: F401  (fixture)
 from lab import lab  # noqa: F401  (fixture)
@@ -105,26 +105,32 @@ def test_requests_leave_a_relay_whose_responses_do_not_arrive_whole(regions, sta
 @pytest.mark.parametrize("hangs_for_all", [False, True])
 def test_requests_leave_a_relay_at_which_the_app_hangs(regions, hangs_for_all):
     near = regions.start_both()
-    for _ in range(8):
-        regions.relayed("/page")
+    for number in range(8):
+        regions.relayed(f"/page-{number}")
     near_network = regions.networks.address("near", 2).removesuffix("2")
-    gate, page, arrivals = threading.Event(), Say(200, PRIVATE, "page"), []
+    gate, page, arrivals, started = threading.Event(), Say(200, PRIVATE, "page"), [], []
 
     def answer(connection, asked):
-        arrivals.append(connection.getpeername()[0].startswith(near_network))
-        if hangs_for_all or not arrivals[-1]:
-            gate.wait(2 if hangs_for_all else PATIENCE_S)
+        arrivals.append(asked.target)
+        if hangs_for_all or not connection.getpeername()[0].startswith(near_network):
+            gate.wait()
         return page(connection, asked)
 
+    def start_another():
+        started.append(pool.submit(near.get, f"/page-{100 + len(started)}"))
+        concurrent.futures.wait(started[-1:], timeout=0.25)
+        return len(started) == 40 if hangs_for_all else len(started) > 5 and all(each.done() for each in started[:5])
+
     regions.app.say("*", answer)
-    got = [near.get("/page") for _ in range(5)]
-    assert {each.body for each in got} == {b"page"}
-    if hangs_for_all:
-        assert len(arrivals) <= len(got) + 1
-    else:
-        assert {tuple(route(each)) for each in got} == {("near",)}
-        assert near.get("/order", method="POST", body=b"x").body == b"page" and arrivals[-1]
-    gate.set()
+    with concurrent.futures.ThreadPoolExecutor(256) as pool:
+        try:
+            until(start_another)
+            assert not hangs_for_all or len(arrivals) == len(set(arrivals))
+        finally:
+            gate.set()
+    assert {each.result().body for each in started} == {b"page"}
+    if not hangs_for_all:
+        assert {tuple(route(each.result())) for each in started[:5]} == {("near",)}
 
 
 def test_connections_between_regions_use_bbr_on_a_machine_with_cubic(regions):
