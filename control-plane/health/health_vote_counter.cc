@@ -77,8 +77,9 @@ bool prefer_ballots(Ballots& ballots, const Predicate& is_preferred) {
 
 }  // namespace
 
-HealthVoteCounter::HealthVoteCounter(std::span<const ObserverReport> observer_reports, Regions dead)
-    : dead_(std::move(dead)), reports_(observer_reports) {}
+HealthVoteCounter::HealthVoteCounter(std::span<const ObserverReport> observer_reports, Regions dead,
+                                     Regions impaired)
+    : dead_(std::move(dead)), impaired_(std::move(impaired)), reports_(observer_reports) {}
 
 // Removes the failures that are not the target's or the path's, and marks the successes between lost probes.
 void HealthVoteCounter::attribute_failures(std::vector<Ballot>& ballots, ProbeScope scope,
@@ -237,7 +238,7 @@ VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) cons
     count.is_inconclusive = count.is_from_inside = false;
     if (!count.addresses) count.addresses.emplace().only_decided = clients_.reporting_addresses(region);
   }
-  if (doubts_.are_only_impaired_observers_failing(region)) count.doubt.clear();
+  if (doubts_.are_only_impaired_observers_failing(region, impaired_)) count.doubt.clear();
   if (count.doubt.empty()) count.doubt = doubts_.find_doubt_in_clients(region);
   return count;
 }
@@ -250,7 +251,9 @@ bool HealthVoteCounter::is_last_resort(std::string_view region) const {
     const VoteTally count = count_ballots(other);
     has_others = true;
     if (count.state != RegionHealthState::kUp) continue;
-    if (!count.is_inconclusive && !count.finds_failure() && !clients_.has_lost_origins(other)) return false;
+    // A region without a verdict is better than one of which nothing good is known.
+    const bool is_better = !count.is_inconclusive || (!dead_.contains(other) && !clients_.can_fetch(region));
+    if (is_better && !count.finds_failure() && !clients_.has_lost_origins(other)) return false;
     do_all_fail = false;
   }
   return (has_others && do_all_fail && clients_.can_fetch(region)) || clients_.is_last_resort(region);

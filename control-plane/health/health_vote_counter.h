@@ -71,8 +71,10 @@ class HealthVoteCounter {
  public:
   using Regions = std::set<std::string, std::less<>>;
 
-  // `dead` lists the regions that are dead according to the current verdicts.
-  explicit HealthVoteCounter(std::span<const ObserverReport> observer_reports, Regions dead = {});
+  // By the current verdicts, the regions in `dead` are dead, and those in `impaired` have an address that
+  // gives no answer.
+  explicit HealthVoteCounter(std::span<const ObserverReport> observer_reports, Regions dead = {},
+                             Regions impaired = {});
   HealthVoteCounter(const HealthVoteCounter&) = delete;
   HealthVoteCounter& operator=(const HealthVoteCounter&) = delete;
 
@@ -97,7 +99,7 @@ class HealthVoteCounter {
   std::vector<Ballot> ballots_on_address(std::span<const ProbeResultWithObserver> voters,
                                          const Target& target) const;
 
-  const Regions dead_;
+  const Regions dead_, impaired_;
   const ReportIndex reports_;
   const ClientExperience clients_{reports_};
   const FaultAttribution attribution_{reports_, clients_, dead_};

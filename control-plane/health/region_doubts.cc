@@ -4,15 +4,16 @@
 
 namespace meridian::control {
 
-bool RegionDoubts::are_only_impaired_observers_failing(std::string_view region) const {
+bool RegionDoubts::are_only_impaired_observers_failing(
+    std::string_view region, const std::set<std::string, std::less<>>& impaired) const {
   for (const ProbeResultWithObserver& each : reports_.observations_of(region)) {
     const wire::HealthObservation& seen = *each.observation;
     const bool is_clean = !seen.shows_failure() && seen.worse_ports.empty() && seen.paths &&
                           std::ranges::max(*seen.paths) == wire::PathState::kSteady;
-    if (!is_clean &&
-        (each.is_inside() || !(dead_.contains(each.report->region) || is_isolated(*each.report) ||
-                               clients_.do_most_suffer(each.report->region, {}))))
-      return false;
+    const std::string& location = each.report->region;
+    const bool has_known_fault = dead_.contains(location) || impaired.contains(location) ||
+                                 is_isolated(*each.report) || clients_.do_most_suffer(location, {});
+    if (!is_clean && (each.is_inside() || !has_known_fault)) return false;
   }
   return are_served(clients_.at(region, {})) && clients_.failing_ports(region).empty();
 }

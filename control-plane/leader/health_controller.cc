@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "lib/base/logger.h"
+#include "lib/health/fault_reasons.h"
 #include "lib/wire/fault_summary.h"
 
 namespace meridian::control {
@@ -44,6 +45,17 @@ HealthVoteCounter::Regions dead_regions(const RegionVerdicts& verdicts) {
     if (kept.verdict.state == wire::RegionHealthState::kDead) dead.insert(region);
   }
   return dead;
+}
+
+HealthVoteCounter::Regions impaired_regions(const RegionVerdicts& verdicts) {
+  const auto is_unanswered = [](const wire::AddressFault& each) {
+    return each.site.empty() && each.why.find(health::kNoAnswerReason) != std::string::npos;
+  };
+  HealthVoteCounter::Regions impaired;
+  for (const auto& [region, kept] : verdicts.verdicts_by_region()) {
+    if (std::ranges::any_of(kept.verdict.faults, is_unanswered)) impaired.insert(region);
+  }
+  return impaired;
 }
 
 // Returns the part of a tally that may change the region's verdict, given the verdicts on the other regions.
@@ -198,7 +210,8 @@ std::vector<RegionHealth> HealthController::health_by_region() const {
     if (reaches) region.reaches_origin = region.reaches_origin.value_or(false) || *reaches;
   }
   const std::vector<ObserverReport> observer_reports = this->collect_observer_reports();
-  const HealthVoteCounter poll(observer_reports, dead_regions(log_.state()->region_health_verdicts()));
+  const RegionVerdicts& verdicts = log_.state()->region_health_verdicts();
+  const HealthVoteCounter poll(observer_reports, dead_regions(verdicts), impaired_regions(verdicts));
   std::vector<RegionHealth> all;
   for (auto& [name, region] : regions) {
     region.name = name;

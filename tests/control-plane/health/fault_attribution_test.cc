@@ -101,13 +101,14 @@ TEST(FaultAttribution, AnIsolatedNameServerBelievesOnlyRefusalsFromItsOwnRegion)
 
 TEST(FaultAttribution, AnObserverWithAKnownFaultRaisesNoDoubtAboutARegionThatServesItsClients) {
   for (const Rating rating : {Rating::kIsolated, Rating::kGood}) {
-    for (const bool is_dead : {false, true}) {
+    const HealthVoteCounter::Regions none, us = {"us"};
+    for (const auto& [dead, impaired] : {std::pair(none, none), std::pair(us, none), std::pair(none, us)}) {
       std::vector reports = {rated_edge("eu", Rating::kGood, {probe_of("us", Path::kFailing)}),
                              rated_edge("us", rating, {probe_of("eu", Path::kFailing)})};
       reports[0].client_ports = {{443, {Path::kSteady}}};
-      const HealthVoteCounter counter(
-          reports, is_dead ? HealthVoteCounter::Regions{"us"} : HealthVoteCounter::Regions());
-      EXPECT_EQ(counter.tally_votes_on_region("eu").doubt.empty(), is_dead || rating == Rating::kIsolated);
+      const HealthVoteCounter counter(reports, dead, impaired);
+      EXPECT_EQ(counter.tally_votes_on_region("eu").doubt.empty(),
+                dead != impaired || rating == Rating::kIsolated);
     }
   }
 }
