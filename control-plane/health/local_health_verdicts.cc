@@ -116,7 +116,7 @@ void LocalHealthVerdicts::confirm_recoveries() {
 bool LocalHealthVerdicts::disputes(const wire::RegionHealthVerdict& verdict) const {
   const auto found = tallies_.find(verdict.region);
   if (found == tallies_.end()) return false;
-  if (verdict.state == RegionHealthState::kDead && verdict.region == cut_off_region_) return false;
+  if (verdict.region == cut_off_region_) return false;
   const VoteTally& count = found->second;
   if (count.votes.empty() && count.abstain.empty()) return false;
   if (count.state != RegionHealthState::kUp) return !hysteresis_.is_beyond_doubt(verdict.region);

@@ -40,6 +40,9 @@ TEST(LocalHealthVerdicts, ANameServerThatWasCutOffWithItsRegionAcceptsTheLeaders
     own.count_votes(make_reports(true, is_edge_cut_off), regions, 0);
     own.count_votes(make_reports(false, false), regions, 3000);
     EXPECT_EQ(own.disputes({"us", kDead, {}, 0, {}}), !is_edge_cut_off);
+    EXPECT_EQ(own.disputes({"us", kIll, {}, 0, {}}), !is_edge_cut_off);
+    EXPECT_EQ(own.disputes({"us", kUp, {}, 0, {}, {{"192.0.2.1", "", wire::AddressFaultState::kDead, ""}}}),
+              !is_edge_cut_off);
     EXPECT_TRUE(own.disputes({"eu", kDead, {}, 0, {}}));
     own.count_votes(make_reports(false, false), regions, 20'000);
     EXPECT_TRUE(own.disputes({"us", kDead, {}, 0, {}}));
