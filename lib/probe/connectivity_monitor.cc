@@ -18,7 +18,7 @@ constexpr std::int64_t kTicksPerSecond = 4;
 constexpr std::int64_t kIncidentTailTicks = 8 * kTicksPerSecond;
 // From this time after a new failure, origins are checked only once a second.
 constexpr std::int64_t kFastCheckTicks = 60 * kTicksPerSecond;
-// Origins may log padding. From this time after a new failure, one check in this time has it.
+// Origins may log padding. From this time after a new failure, at most one check in this time has it.
 constexpr std::int64_t kPaddingTicks = 10 * kTicksPerSecond;
 constexpr int kMinCleanConnects = 12;
 // Latencies that tell the observer's location from others. A probe takes two or three round trips.
@@ -192,8 +192,8 @@ void ConnectivityMonitor::update() {
   if (!regions.empty()) origins_.discover_if_due();
   const std::int64_t age_ticks = ticks_ - new_failure_tick_;
   if (is_incident && (is_full_second || age_ticks < kFastCheckTicks))
-    origins_.check(age_ticks % kPaddingTicks == 0 ||
-                   (age_ticks < kPaddingTicks && may_lose_large_packets(regions)));
+    origins_.check((age_ticks < kPaddingTicks || age_ticks % kPaddingTicks == 0) &&
+                   may_lose_large_packets(regions));
   const std::optional<bool> reached_origin = reaches_origin_;
   const health::ClientTraffic traffic =
       parts_.client_traffic ? parts_.client_traffic() : health::ClientTraffic();
