@@ -165,7 +165,11 @@ void ControlThread::start() {
   const std::future<void> has_log = started->get_future();
   loop_->post([started] { started->set_value(); });
   std::future<void> returned;
-  if (state_->is_listed_as_stopped()) returned = return_attempt_.emplace().get_future();
+  // However the last process has ended, its stored responses may have been purged since.
+  const bool uses_stored_responses =
+      deps_.has_persistent_tiers && !deps_.config.servers.empty() && !state_->must_revalidate_cache();
+  if (uses_stored_responses || state_->is_listed_as_stopped())
+    returned = return_attempt_.emplace().get_future();
   thread_.start("control-link", *loop_);
   if (deps_.config.servers.empty()) has_log.wait_for(std::chrono::seconds(1));
   if (returned.valid()) returned.wait_for(std::chrono::seconds(1));
@@ -183,7 +187,7 @@ void ControlThread::publish_status() {
   may_lack_completed_purges_.store(state_->is_journal_locked_elsewhere() || state_->is_listed_as_stopped(),
                                    std::memory_order_release);
   ControlLinkStatus status = link_->status();
-  if (return_attempt_ && !state_->is_listed_as_stopped()) {
+  if (return_attempt_ && status.is_up && !state_->is_listed_as_stopped()) {
     return_attempt_->set_value();
     return_attempt_.reset();
   }

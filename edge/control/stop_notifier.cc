@@ -19,6 +19,10 @@ constexpr std::int64_t kConflictPauseMs = 100;
 constexpr std::int64_t kMaxConflictMs = 1000;
 // Stands for the position in an unreadable file, and for that of a promised stop. It is beyond every log.
 constexpr std::uint64_t kUnknownStopPosition = std::uint64_t{1} << 53U;
+// If no node has recorded a stop, purges wait for the edge until it leaves the fleet, so a restart may keep
+// its cache. The file then has this mark and a Unix time in place of a position.
+constexpr std::string_view kUnrecordedMark = "restart-by ";
+constexpr std::int64_t kMaxRestartMs = 60'000;
 
 }  // namespace
 
@@ -32,7 +36,7 @@ StopNotifier::StopNotifier(Dependencies deps)
 }
 
 void StopNotifier::load_saved_stop() {
-  stopped_at_ = std::max(stopped_at_, read_saved_stop());
+  stopped_at_ = std::max(stopped_at_, take_saved_stop());
   if (stopped_at_) deps_.state.set_listed_as_stopped(true);
 }
 
@@ -41,18 +45,23 @@ std::uint64_t StopNotifier::log_position() const {
   return cursor.to_global_seq(cursor.position().seq);
 }
 
-std::optional<std::uint64_t> StopNotifier::read_saved_stop() const {
+std::optional<std::uint64_t> StopNotifier::take_saved_stop() const {
   const auto file = deps_.disk.open(path_, {});
   if (!file) return kUnknownStopPosition;
   std::array<char, 32> text{};
   const ssd::ReadResult read = (*file)->read(0, text.data(), text.size());
   if (read.error != 0) return kUnknownStopPosition;
   if (read.bytes == 0) return std::nullopt;
-  return wire::parse_number({text.data(), read.bytes}).value_or(kUnknownStopPosition);
+  const std::string_view saved(text.data(), read.bytes);
+  if (!saved.starts_with(kUnrecordedMark)) return wire::parse_number(saved).value_or(kUnknownStopPosition);
+  if (std::cmp_greater(deps_.loop.wall_ms(),
+                       wire::parse_number(saved.substr(kUnrecordedMark.size())).value_or(0)))
+    return kUnknownStopPosition;
+  if (deps_.state.owns_journal()) save_stop("");
+  return std::nullopt;
 }
 
-bool StopNotifier::save_stop(std::optional<std::uint64_t> position) const {
-  const std::string text = position ? std::to_string(*position) : "";
+bool StopNotifier::save_stop(std::string_view text) const {
   const auto file = deps_.disk.open(path_ + ".new", {.truncate = true});
   return file && (text.empty() || (*file)->write(0, text.data(), text.size()) == 0) && (*file)->sync() == 0 &&
          deps_.disk.rename(path_ + ".new", path_) == 0;
@@ -74,7 +83,7 @@ void StopNotifier::set_listed_as_stopped(bool is_listed) {
 std::uint64_t StopNotifier::promise_stop(std::uint64_t limit_ms) {
   if (!promised_ms_) {
     // A promise that no node hears would only cost the next process its cache.
-    if (stop_.done || !deps_.is_stream_up() || !save_stop(kUnknownStopPosition)) return 0;
+    if (stop_.done || !deps_.is_stream_up() || !save_stop(std::to_string(kUnknownStopPosition))) return 0;
     stopped_at_ = kUnknownStopPosition;
     promised_ms_ = deps_.loop.now_ms() + static_cast<std::int64_t>(limit_ms);
     deadline_.arm(static_cast<std::int64_t>(limit_ms));
@@ -94,7 +103,7 @@ void StopNotifier::send_stop_notice() {
   request.method = "POST";
   request.target = kStoppedRoute;
   request.timeout_ms = kStopNoticeTimeoutMs;
-  if (save_stop(std::max(position, stopped_at_.value_or(0))))
+  if (save_stop(std::to_string(std::max(position, stopped_at_.value_or(0)))))
     request.target +=
         "?after=" + std::to_string(position) + "&started_ms=" + std::to_string(stop_.started_ms);
   send_to_all_nodes(request, [this, position](const Response& response) {
@@ -104,8 +113,8 @@ void StopNotifier::send_stop_notice() {
     if (--unanswered_ > 0) return;
     if (stop_.must_repeat && deps_.loop.now_ms() < stop_.repeat_until_ms)
       return conflict_pause_.arm(kConflictPauseMs);
-    // If no node has recorded the stop, purges wait for this edge, so the next process may trust its cache.
-    if (!stopped_at_) save_stop(std::nullopt);
+    if (!stopped_at_)
+      save_stop(std::string(kUnrecordedMark) + std::to_string(deps_.loop.wall_ms() + kMaxRestartMs));
     stop_.done();
   });
 }
@@ -115,7 +124,7 @@ void StopNotifier::on_events_applied() {
   if (!returned_at_) return announce_return();
   // A crash must not lose purges whose receipts were complete without this edge.
   const EventLogCursor& cursor = deps_.state.log_cursor();
-  if (cursor.to_global_seq(deps_.state.durable_position().seq) >= *returned_at_ && save_stop(std::nullopt))
+  if (cursor.to_global_seq(deps_.state.durable_position().seq) >= *returned_at_ && save_stop(""))
     stopped_at_.reset();
   if (log_position() >= *returned_at_ && deps_.state.is_listed_as_stopped()) set_listed_as_stopped(false);
 }

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "edge/control/control_state.h"
@@ -54,9 +55,10 @@ class StopNotifier {
     bool must_repeat = false;
   };
   std::uint64_t log_position() const;
-  std::optional<std::uint64_t> read_saved_stop() const;
-  // Returns true if the position is on disk. nullopt erases it.
-  bool save_stop(std::optional<std::uint64_t> position) const;
+  // Erases an unrecorded stop if this start is a restart.
+  std::optional<std::uint64_t> take_saved_stop() const;
+  // Returns true if the text is on disk.
+  bool save_stop(std::string_view text) const;
   void set_listed_as_stopped(bool is_listed);
   void send_to_all_nodes(const http::ClientRequest& request, const http::HttpClient::Done& on_response);
   void send_stop_notice();

@@ -272,6 +272,21 @@ def test_an_edge_keeps_its_cache_if_no_node_has_heard_of_its_stop(fleet):
     until(lambda: fleet.get(ip) == (200, "0", True))
 
 
+def test_an_edge_revalidates_after_a_long_stop_that_no_node_has_heard_of(fleet):
+    ip = fleet.start_edge("a")
+    until(lambda: fleet.get(ip) == (200, "0", True))
+    fleet.node.stop()
+    fleet.stop_edge("a")
+    fleet.version += 1
+    saved = fleet.folder / "a/stopped"
+    mark, time_ms = saved.read_text().split()
+    saved.write_text(f"{mark} {int(time_ms) - 61_000}")
+    fleet.start_edge("a", ip)
+    assert fleet.get(ip) == (200, "1", False)
+    fleet.start_node()
+    until(lambda: fleet.get(ip) == (200, "1", True))
+
+
 def test_an_edge_that_cannot_save_a_version_runs_it(fleet):
     fleet.start_edge("a")
     (fleet.folder / "a/fleet.json.new").mkdir()
