@@ -1,5 +1,7 @@
 #include "control-plane/dns/drain_command.h"
 
+#include <algorithm>
+
 #include "config/schema/dns_config.h"
 #include "control-plane/dns/local_drains.h"
 #include "control-plane/dns/saved_state.h"
@@ -35,8 +37,12 @@ Result<std::string> run_drain_command(const DrainCommand& command) {
     if (region.name != name) continue;
     if (const auto stored = store_local_drain(folder, name, command.drains); !stored)
       return Failure(stored.error());
-    return name + (command.drains ? " drains at" : " has no local drain at") +
-           " this name server; repeat the command at the others\n";
+    std::string text = name + (command.drains ? " drains at" : " has no local drain at") +
+                       " this name server; repeat the command at the others\n";
+    if (!command.drains && std::ranges::count(saved->draining, name) > 0)
+      text += "warning: the control plane drains " + name +
+              " too, so its clients cannot return without a leader; see `meridian region list`\n";
+    return text;
   }
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
               "there is no region '" + name + "'; the regions are:" + others);

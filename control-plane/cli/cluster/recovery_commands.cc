@@ -66,4 +66,17 @@ void warn_of_restored_log(ApiSession& session) {
       stderr);
 }
 
+Result<void> refuse_if_config_is_held(ApiSession& session) {
+  const wire::Json answer = session.request_json("GET", "/v1/recovery").value_or(wire::Json());
+  for (const wire::Json& state : recovery::member_of(answer, "states").items()) {
+    for (const wire::Json& difference : recovery::member_of(state, "differences").items()) {
+      if (recovery::member_of(difference, "subject").text() == "configuration")
+        return make_user_error(
+            "the restored log has this document, but the fleet runs a newer one; compare them with `meridian "
+            "recovery`, and decide first");
+    }
+  }
+  return {};
+}
+
 }  // namespace meridian::cli

@@ -11,5 +11,7 @@ namespace meridian::cli {
 
 // Warns if the fleet keeps a newer state than the log's. Call it from commands that show the log's state.
 void warn_of_restored_log(ApiSession& session);
+// Fails if the fleet holds another configuration than the log.
+[[nodiscard]] Result<void> refuse_if_config_is_held(ApiSession& session);
 
 }  // namespace meridian::cli

@@ -219,6 +219,7 @@ Result<wire::Json> post_config_change(ApiSession& session, const CliOptions& opt
 
 // Ends `config apply` for a document that equals the newest version. Scripts get that version's receipt.
 Result<void> finish_unchanged(ApiSession& session, const CliOptions& options, std::uint64_t version) {
+  if (Result<void> decided = refuse_if_config_is_held(session); !decided) return decided;
   const std::string number = std::to_string(version);
   if (!options.json) print("nothing changes: version " + number + " has this document\n");
   if (options.wait) return wait_for_rollout(session, options, version);

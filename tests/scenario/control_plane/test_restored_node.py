@@ -101,7 +101,8 @@ def test_fleet_keeps_sites_drains_and_secrets_until_the_decision(fleet, tmp_path
     until(lambda: "log-restored" in fleet.run("--output=json", "status").stdout)
     # The name server may report its state before the edge does, and only an edge's report blocks a change.
     until(lambda: any(holder.startswith("edge ") for holder in fleet.states()[0]["holders"]))
-    assert "meridian recovery" in fleet.apply({}, **STEERED).stderr
+    for refused in (fleet.apply({}, **STEERED), fleet.apply(SHOP, **STEERED)):
+        assert refused.returncode == 1 and "meridian recovery" in refused.stderr
     assert "meridian recovery" in fleet.run("secret", "set", "origin", value="third").stderr
     for command in (("region", "list"), ("why", "eu"), ("map", "show"), ("config", "show")):
         assert "shows a restored log" in fleet.run(*command).stderr
@@ -229,7 +230,9 @@ def test_local_drain_outlasts_restarts_and_the_return_of_the_node(fleet, tmp_pat
 
     assert drain("eu").returncode == 0
     until(lambda: "by the name servers" in fleet.run("region", "list").stdout)
-    assert drain("eu", "--undrain").returncode == 0
+    until(lambda: "eu" in (fleet.folder / "dns/data/draining").read_text())
+    undrained = drain("eu", "--undrain")
+    assert undrained.returncode == 0 and "the control plane drains eu too" in undrained.stdout
     until(lambda: "name server" not in fleet.run("region", "list").stdout and EU in fleet.answers("shop"))
 
     # The earlier restore does not end a later drain, and a name server that misses a restore follows it on its return.
