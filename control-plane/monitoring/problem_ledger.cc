@@ -55,14 +55,15 @@ void ProblemLedger::save(const std::string& identity, const Record& record) {
   history_.save_state(kProblemPrefix + identity, std::move(text));
 }
 
-void ProblemLedger::complete(FleetProblem& problem, Record& record, const RecentChanges& changes) {
+void ProblemLedger::complete(FleetProblem& problem, Record& record, const RecentChanges& changes,
+                             const std::vector<FleetProblem>& all) {
   if (record.severity.empty()) {
     record.kind = problem.kind, record.subject = problem.subject, record.since_ms = problem.since_ms;
     record.site = problem.only_site();
     // A problem with its own remedy comes from one client, whom no change has sent.
     const bool may_have_trigger = !problem.predates_observation && problem.remedy.empty() &&
                                   (!problem.sites.empty() || !problem.comparison.empty());
-    if (const FleetChange* const change = may_have_trigger ? changes.find_trigger(problem) : nullptr) {
+    if (const FleetChange* const change = may_have_trigger ? changes.find_trigger(problem, all) : nullptr) {
       record.trigger = format_rough_duration(problem.since_ms - change->time_ms) + " after " + change->text;
       record.undo_command = change->undo_command;
     }
@@ -95,7 +96,7 @@ std::vector<ProblemEvent> ProblemLedger::update(std::vector<FleetProblem>& probl
   for (FleetProblem& problem : problems) {
     Record& record = records_[problem.identity()];
     if (record.listed_ms == 0) record.listed_ms = wall_ms;
-    complete(problem, record, changes);
+    complete(problem, record, changes, problems);
     const bool is_new = record.severity.empty();
     const bool has_escalated =
         record.severity != "critical" && record.severity != name_of(problem.severity) && !problem.is_notice();

@@ -44,7 +44,8 @@ class ProblemLedger {
   const Record* find(const FleetProblem& problem) const;
 
  private:
-  static void complete(FleetProblem& problem, Record& record, const RecentChanges& changes);
+  static void complete(FleetProblem& problem, Record& record, const RecentChanges& changes,
+                       const std::vector<FleetProblem>& all);
   void save(const std::string& identity, const Record& record);
 
   HistoryStore& history_;

@@ -4,6 +4,22 @@
 #include <tuple>
 
 namespace meridian::control {
+namespace {
+
+// Returns true if the problem's regions had lost the control plane before it distributed the change.
+bool was_missed(const FleetChange& change, const FleetProblem& problem,
+                const std::vector<FleetProblem>& all) {
+  const auto was_silent = [&](const std::string& region) {
+    return std::ranges::any_of(all, [&](const FleetProblem& each) {
+      return each.is(wire::ProblemKind::kEdgesUnreachable) && each.subject == region &&
+             each.edges == each.total_edges && each.since_ms < change.time_ms;
+    });
+  };
+  return !change.undo_command.empty() && !problem.regions.empty() &&
+         std::ranges::all_of(problem.regions, was_silent);
+}
+
+}  // namespace
 
 bool RecentChanges::add(const FleetChange& change) {
   constexpr std::size_t kMaxChanges = 1000;
@@ -21,7 +37,8 @@ bool RecentChanges::add(const FleetChange& change) {
   return true;
 }
 
-const FleetChange* RecentChanges::find_trigger(const FleetProblem& problem) const {
+const FleetChange* RecentChanges::find_trigger(const FleetProblem& problem,
+                                               const std::vector<FleetProblem>& all) const {
   // The start of a problem is known only to within a step of the detector.
   constexpr std::int64_t kUncertaintyMs = 4000;
   const FleetChange* best = nullptr;
@@ -36,7 +53,7 @@ const FleetChange* RecentChanges::find_trigger(const FleetProblem& problem) cons
           return change.sites.contains(site);
         });
     if (is_related && change.suspect_ms > 0 && delay_ms > -kUncertaintyMs && delay_ms < change.suspect_ms &&
-        (best == nullptr || rank(change) >= rank(*best)))
+        (best == nullptr || rank(change) >= rank(*best)) && !was_missed(change, problem, all))
       best = &change;
   }
   return best;

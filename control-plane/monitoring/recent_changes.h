@@ -5,6 +5,7 @@
 #include <functional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "control-plane/problems/fleet_problem.h"
 
@@ -31,8 +32,8 @@ class RecentChanges {
  public:
   // Returns false if the change repeats a routine one of the last minutes, as an app's purges do.
   bool add(const FleetChange& change);
-  // Returns the most plausible trigger of the problem, or nullptr.
-  const FleetChange* find_trigger(const FleetProblem& problem) const;
+  // Returns the most plausible trigger of the problem, or nullptr. `all` are the fleet's current problems.
+  const FleetChange* find_trigger(const FleetProblem& problem, const std::vector<FleetProblem>& all) const;
   const std::deque<FleetChange>& all() const { return changes_; }
 
  private:

@@ -109,6 +109,23 @@ TEST_F(HistoryStoreTest, AProblemIsAnnouncedOnceAndAnAcknowledgementEndsWhenItGe
   EXPECT_EQ(ledger->update(shown = {}, {}, {}, 60'000).at(0).event.type, "problem-ended");
 }
 
+TEST(RecentChanges, AChangeThatHasNotReachedARegionTriggersNothingThere) {
+  RecentChanges changes;
+  changes.add({.time_ms = 20'000, .suspect_ms = FleetChange::kDeliberateMs, .undo_command = "undo"});
+  FleetProblem problem = make_fleet_problem(wire::ProblemKind::kNoCertificate, "shop.test", "");
+  problem.since_ms = 60'000;
+  problem.regions = {"us"};
+  FleetProblem silence = make_fleet_problem(wire::ProblemKind::kEdgesUnreachable, "us", "");
+  silence.total_edges = 2;
+  for (const std::int64_t since_ms : {10'000, 30'000}) {
+    for (const std::uint64_t edges : {1U, 2U}) {
+      silence.since_ms = since_ms;
+      silence.edges = edges;
+      EXPECT_EQ(changes.find_trigger(problem, {silence}) == nullptr, since_ms == 10'000 && edges == 2);
+    }
+  }
+}
+
 }  // namespace
 
 }  // namespace meridian::control
