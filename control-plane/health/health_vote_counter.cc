@@ -99,7 +99,7 @@ void HealthVoteCounter::attribute_failures(std::vector<Ballot>& ballots, ProbeSc
         ballot.severity == 0 && (ballot.blame == Blame::kTarget || ballot.blame == Blame::kUnknown);
     to.is_refuted = to.is_refuted || ballot.blame == Blame::kRefuted;
     if (ballot.severity == 0) ballot.why = "probes are lost";
-    if (ballot.blame != Blame::kTarget && ballot.blame != Blame::kObserver) to.doubt = ballot.evidence();
+    if (ballot.blame != Blame::kObserver) to.doubt = ballot.evidence();
     if (ballot.severity > 0 && ballot.blame > Blame::kRefuted) to.abstain.push_back(report->observer);
   }
   // A refuted failure is no evidence of service, so it outvotes no failure that stands.
@@ -238,7 +238,10 @@ VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) cons
     count.is_inconclusive = count.is_from_inside = false;
     if (!count.addresses) count.addresses.emplace().only_decided = clients_.reporting_addresses(region);
   }
-  if (doubts_.are_only_impaired_observers_failing(region, impaired_)) count.doubt.clear();
+  count.failed_observer_share = doubts_.share_with_failures(region, impaired_);
+  if (count.failed_observer_share == 0 && are_served(clients_.at(region, {})) &&
+      clients_.failing_ports(region).empty())
+    count.doubt.clear();
   if (count.doubt.empty()) count.doubt = doubts_.find_doubt_in_clients(region);
   return count;
 }

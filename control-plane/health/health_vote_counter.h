@@ -56,7 +56,8 @@ struct VoteTally {
   VoteClarity clarity = VoteClarity::kWorks;  // of `state`
   // Says why neither probes nor clients show that the region serves; empty if they do.
   std::string lack_of_evidence = {};
-  bool is_of_new_region = false;  // gives the region's verdicts `is_new`, until votes find it up
+  double failed_observer_share = 0;  // see RegionDoubts::share_with_failures()
+  bool is_of_new_region = false;     // gives the region's verdicts `is_new`, until votes find it up
 
   bool finds_failure() const {
     return state != wire::RegionHealthState::kUp || (addresses && !addresses->faults.empty());

@@ -4,18 +4,19 @@
 
 namespace meridian::control {
 
-bool RegionDoubts::are_only_impaired_observers_failing(
-    std::string_view region, const std::set<std::string, std::less<>>& impaired) const {
+double RegionDoubts::share_with_failures(std::string_view region,
+                                         const std::set<std::string, std::less<>>& impaired) const {
+  double failed = 0;
   for (const ProbeResultWithObserver& each : reports_.observations_of(region)) {
     const wire::HealthObservation& seen = *each.observation;
-    const bool is_clean = !seen.shows_failure() && seen.worse_ports.empty() && seen.paths &&
-                          std::ranges::max(*seen.paths) == wire::PathState::kSteady;
+    const bool is_clean = !seen.shows_failure() && seen.worse_ports.empty() &&
+                          (!seen.paths || std::ranges::max(*seen.paths) <= wire::PathState::kSteady);
     const std::string& location = each.report->region;
     const bool has_known_fault = dead_.contains(location) || impaired.contains(location) ||
                                  is_isolated(*each.report) || clients_.do_most_suffer(location, {});
-    if (!is_clean && (each.is_inside() || !has_known_fault)) return false;
+    if (!is_clean && (each.is_inside() || !has_known_fault)) ++failed;
   }
-  return are_served(clients_.at(region, {})) && clients_.failing_ports(region).empty();
+  return failed == 0 ? 0 : failed / static_cast<double>(reports_.observations_of(region).size());
 }
 
 std::string RegionDoubts::find_lack_of_evidence(std::string_view region) const {

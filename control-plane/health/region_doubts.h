@@ -16,9 +16,9 @@ class RegionDoubts {
                const std::set<std::string, std::less<>>& dead)
       : reports_(reports), clients_(clients), dead_(dead) {}
 
-  // Returns true if the region serves, and each failed probe comes from a network with a known fault.
-  bool are_only_impaired_observers_failing(std::string_view region,
-                                           const std::set<std::string, std::less<>>& impaired) const;
+  // Returns the share of observers that have lately lost even one probe, without a known fault of their own.
+  double share_with_failures(std::string_view region,
+                             const std::set<std::string, std::less<>>& impaired) const;
   // Says why neither clients nor probes show that the region serves.
   std::string find_lack_of_evidence(std::string_view region) const;
   // Says how the region's clients suffer.

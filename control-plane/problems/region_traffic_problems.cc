@@ -24,13 +24,31 @@ wire::PathState clients_at(const RegionSituation::Ports& ports, health::ClientPo
 bool RegionTrafficProblems::Episode::update_and_confirm(bool is_present, std::int64_t now_ms) {
   if (now_ms > last_ms + kConfirmMs) first_ms = now_ms;
   if (is_present) last_ms = now_ms;
-  return last_ms >= first_ms + kConfirmMs;
+  return has_lasted(kConfirmMs);
 }
 
 void RegionTrafficProblems::History::forget_traffic() {
   rate.reset();
   ports.clear();
   ports_by_address.clear();
+}
+
+// Short outages and sporadic losses change the votes only now and then. So it also raises a doubt if many
+// observers keep losing probes, and a doubt ends only with the last loss.
+bool RegionTrafficProblems::update_and_confirm_doubt(const RegionSituation& region, std::int64_t now_ms,
+                                                     History& history) {
+  // A single outage without a verdict leaves the observers' histories in this time.
+  constexpr std::int64_t kSingleOutageMs = 16'000;
+  constexpr double kManyObservers = 0.4;
+  const bool do_many_fail = region.is_up && region.failed_observer_share >= kManyObservers;
+  history.losses.update_and_confirm(do_many_fail, now_ms);
+  const bool keep_failing = do_many_fail && history.losses.has_lasted(kSingleOutageMs);
+  if (!region.doubt.empty())
+    history.last_doubt = "Observer " + region.doubt + ".";
+  else if (keep_failing)
+    history.last_doubt = "Many observers keep losing some of their probes.";
+  const bool persists = history.doubt.has_lasted(kConfirmMs) && region.failed_observer_share > 0;
+  return history.doubt.update_and_confirm(!region.doubt.empty() || keep_failing || persists, now_ms);
 }
 
 bool RegionTrafficProblems::has_traffic_vanished(const RegionSituation& region, std::int64_t elapsed_ms,
@@ -123,11 +141,10 @@ std::vector<FleetProblem> RegionTrafficProblems::detect(const std::vector<Region
           "It gets no clients.");
       found.back().severity = wire::ProblemSeverity::kWarning;
     }
-    if (!region.doubt.empty()) history.last_doubt = region.doubt;
-    if (history.doubt.update_and_confirm(!region.doubt.empty(), now_ms) && region.is_up) {
+    if (update_and_confirm_doubt(region, now_ms, history) && region.is_up) {
       add(kRegionInDoubt,
           "The fault may be at the region, at its observers or between them, so no client moves.",
-          "Observer " + history.last_doubt + ".");
+          history.last_doubt);
     }
     if (history.illness.update_and_confirm(region.is_up && region.is_voted_ill, now_ms) && region.is_up) {
       add(kRegionIll, "The observers find the region slow, or get errors from it.",

@@ -28,6 +28,7 @@ struct RegionSituation {
   double capacity = 0;  // 0 means no limit
   Ports client_ports = {};
   std::map<std::string, Ports> client_ports_by_address = {};
+  double failed_observer_share = 0;  // see VoteTally
 };
 
 // Finds the problems of regions that move no client: doubts, vanished traffic and overload. The caller
@@ -44,6 +45,7 @@ class RegionTrafficProblems {
  private:
   struct Episode {
     std::int64_t first_ms = 0, last_ms = INT64_MIN;
+    bool has_lasted(std::int64_t ms) const { return last_ms >= first_ms + ms; }
     bool update_and_confirm(bool is_present, std::int64_t now_ms);
   };
   struct PortHistory {
@@ -55,7 +57,7 @@ class RegionTrafficProblems {
   };
   using PortHistories = std::map<health::ClientPort, PortHistory>;
   struct History {
-    Episode doubt, illness;
+    Episode doubt, illness, losses;
     std::string last_doubt;
     double usual_share = 0;
     PortHistories ports;
@@ -66,6 +68,7 @@ class RegionTrafficProblems {
 
     void forget_traffic();
   };
+  static bool update_and_confirm_doubt(const RegionSituation& region, std::int64_t now_ms, History& history);
   bool has_traffic_vanished(const RegionSituation& region, std::int64_t elapsed_ms, History& history) const;
   std::string describe_abandoned_ports(const RegionSituation::Ports& now,
                                        const std::vector<RegionSituation>& all,

@@ -32,6 +32,7 @@ std::vector<RegionSituation> RegionSituations::collect(const ClusterState& state
     region.is_voted_ill = health.count.state == wire::RegionHealthState::kIll;
     region.lacks_edges = health.is_judged && !health.has_joined;
     region.doubt = health.count.doubt;
+    region.failed_observer_share = health.count.failed_observer_share;
     if (region.doubt.empty() && has_several && health.edges > 0) region.doubt = health.count.lack_of_evidence;
     // Votes that come and go may never become a verdict.
     for (const wire::RegionHealthVote& vote : health.count.votes) {

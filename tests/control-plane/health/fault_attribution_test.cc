@@ -113,6 +113,18 @@ TEST(FaultAttribution, AnObserverWithAKnownFaultRaisesNoDoubtAboutARegionThatSer
   }
 }
 
+TEST(FaultAttribution, LostProbesRaiseADoubtEvenIfTheyAreTheRegionsFault) {
+  for (const Path path : {Path::kSteady, Path::kChanging, Path::kLossy}) {
+    wire::HealthObservation seen = probe_of("us", Path::kSteady);
+    seen.paths = {{path}};
+    const std::vector reports = {rated_edge("eu", Rating::kGood, {seen})};
+    const VoteTally count = HealthVoteCounter(reports).tally_votes_on_region("us");
+    EXPECT_FALSE(count.finds_failure());
+    EXPECT_EQ(count.doubt.empty(), path != Path::kLossy);
+    EXPECT_EQ(count.failed_observer_share, path == Path::kSteady ? 0 : 1);
+  }
+}
+
 TEST(FaultAttribution, ANameServerThatReachesOnlyOneRegionNeedsAnOrigin) {
   for (const Rating rating : {Rating::kIsolated, Rating::kUnknown, Rating::kGood}) {
     const wire::ObserverHealthReport view{

@@ -147,6 +147,28 @@ TEST_F(RegionTrafficProblemsTest, OnlyALastingDoubtIsReported) {
   EXPECT_EQ(problems_after(7), "");
 }
 
+TEST_F(RegionTrafficProblemsTest, TheLossesOfAFewObserversKeepADoubtButRaiseNone) {
+  us_.failed_observer_share = 0.2;
+  EXPECT_EQ(problems_after(30), "");
+  us_.doubt = "eu-1: probes are lost";
+  EXPECT_EQ(problems_after(7), "region-in-doubt us;");
+  us_.doubt.clear();
+  EXPECT_EQ(problems_after(60), "region-in-doubt us;");
+  us_.failed_observer_share = 0;
+  EXPECT_EQ(problems_after(7), "");
+}
+
+TEST_F(RegionTrafficProblemsTest, ShortOutagesRaiseADoubtOnlyIfTheyRepeat) {
+  for (const int pause_s : {30, 3}) {
+    us_.failed_observer_share = 1;
+    EXPECT_EQ(problems_after(14), "");
+    us_.failed_observer_share = 0;
+    EXPECT_EQ(problems_after(pause_s), "");
+  }
+  us_.failed_observer_share = 1;
+  EXPECT_EQ(problems_after(7), "region-in-doubt us;");
+}
+
 TEST_F(RegionTrafficProblemsTest, ASaturatedSurvivorIsListed) {
   eu_.is_up = false;
   us_.is_voted_ill = true;
