@@ -39,7 +39,7 @@ std::string ControlState::event_stream_query_string(bool wants_snapshot) const {
 
 void ControlState::update_revalidation_flag() {
   const bool is_unknown = may_lack_purges_ || (is_fresh_ && options_.has_persistent_tiers);
-  must_revalidate_cache_ = is_locked_elsewhere_ || is_listed_as_stopped_ || is_unknown;
+  must_revalidate_cache_ = is_locked_elsewhere_ || is_listed_as_stopped_ || is_catching_up_ || is_unknown;
   sink_.set_revalidate_all(must_revalidate_cache_);
 }
 

@@ -134,6 +134,11 @@ class ControlState {
     update_revalidation_flag();
   }
   bool is_listed_as_stopped() const { return is_listed_as_stopped_; }
+  // A starting edge trusts no cached object while it asks for the purges that it has missed.
+  void set_catching_up(bool on) {
+    is_catching_up_ = on;
+    update_revalidation_flag();
+  }
   struct Counts {
     std::uint64_t snapshots = 0;
     std::uint64_t other_histories = 0;
@@ -183,7 +188,7 @@ class ControlState {
   std::vector<ControlEventJournal::Record> salvaged_;
   EventLogCursor log_cursor_;
   recovery::RetainedState retained_;
-  bool is_listed_as_stopped_ = false;
+  bool is_listed_as_stopped_ = false, is_catching_up_ = false;
   LogPosition durable_;
   // True while the journal may not be on disk, for example only in the page cache; nothing is acknowledged
   // then.

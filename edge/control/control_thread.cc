@@ -12,6 +12,8 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::int64_t kPublishMs = 200;
+// The time for which a starting edge waits for the purges that it has missed.
+constexpr std::int64_t kCatchUpMs = 1000;
 constexpr const char* kNoCertificate = "cannot join the control plane or renew the certificate: ";
 
 Result<std::string> first_line(const std::string& path) {
@@ -71,6 +73,13 @@ Result<void> ControlThread::load_state_and_create_link() {
   link_ = *std::move(link);
   if (identity_) link_->enable_stop_notices(ssd::system_disk());
   publish_timer_ = std::make_unique<Timer>(*loop_, [this] { publish_status(); });
+  // However the last process has ended, its stored responses may have been purged since.
+  if (state_->is_listed_as_stopped() ||
+      (deps_.has_persistent_tiers && !config.servers.empty() && !state_->must_revalidate_cache())) {
+    state_->set_catching_up(true);
+    caught_up_.emplace();
+    catch_up_limit_ = std::make_unique<Timer>(*loop_, [this] { end_catching_up(); });
+  }
   publish_status();
   return {};
 }
@@ -142,6 +151,7 @@ void ControlThread::update_peer_credentials() {
 ControlThread::~ControlThread() {
   thread_.stop();
   publish_timer_.reset();
+  catch_up_limit_.reset();
   link_.reset();
   state_.reset();
   trust_.reset();
@@ -151,6 +161,7 @@ ControlThread::~ControlThread() {
 
 void ControlThread::start() {
   loop_->post([this] {
+    if (catch_up_limit_) catch_up_limit_->arm(kCatchUpMs);
     if (identity_) {
       warn_on_name_mismatch();
       identity_->start();
@@ -164,15 +175,18 @@ void ControlThread::start() {
   const auto started = std::make_shared<std::promise<void>>();
   const std::future<void> has_log = started->get_future();
   loop_->post([started] { started->set_value(); });
-  std::future<void> returned;
-  // However the last process has ended, its stored responses may have been purged since.
-  const bool uses_stored_responses =
-      deps_.has_persistent_tiers && !deps_.config.servers.empty() && !state_->must_revalidate_cache();
-  if (uses_stored_responses || state_->is_listed_as_stopped())
-    returned = return_attempt_.emplace().get_future();
+  const std::future<void> is_current = caught_up_ ? caught_up_->get_future() : std::future<void>();
   thread_.start("control-link", *loop_);
   if (deps_.config.servers.empty()) has_log.wait_for(std::chrono::seconds(1));
-  if (returned.valid()) returned.wait_for(std::chrono::seconds(1));
+  if (is_current.valid()) is_current.wait_for(std::chrono::milliseconds(2 * kCatchUpMs));
+}
+
+void ControlThread::end_catching_up() {
+  std::optional<std::promise<void>> waiting = std::exchange(caught_up_, std::nullopt);
+  if (!waiting) return;
+  state_->set_catching_up(false);
+  publish_status();
+  waiting->set_value();
 }
 
 void ControlThread::announce_stop() {
@@ -187,10 +201,7 @@ void ControlThread::publish_status() {
   may_lack_completed_purges_.store(state_->is_journal_locked_elsewhere() || state_->is_listed_as_stopped(),
                                    std::memory_order_release);
   ControlLinkStatus status = link_->status();
-  if (return_attempt_ && status.is_up && !state_->is_listed_as_stopped()) {
-    return_attempt_->set_value();
-    return_attempt_.reset();
-  }
+  if (caught_up_ && status.is_up && !state_->is_listed_as_stopped()) return end_catching_up();
   is_caught_up_.store(status.is_up, std::memory_order_relaxed);
   MutexLock lock(mutex_);
   status_ = std::move(status);

@@ -108,6 +108,7 @@ class ControlThread {
   // Adds to the report how many objects each recent purge has matched at this edge.
   void add_purge_match_counts(wire::EdgeStatusReport& report) const;
   void update_peer_credentials();
+  void end_catching_up();
   void publish_status() EXCLUDES(mutex_);
 
   Dependencies deps_;
@@ -119,13 +120,13 @@ class ControlThread {
   std::unique_ptr<TrustedCaTracker> trust_;
   std::unique_ptr<ControlState> state_;
   std::unique_ptr<ControlLink> link_;
-  std::unique_ptr<Timer> publish_timer_;
+  std::unique_ptr<Timer> publish_timer_, catch_up_limit_;
   // Guards the connection status, which metrics scrapes and operators read. Held while it is copied.
   mutable Mutex mutex_;
   ControlLinkStatus status_ GUARDED_BY(mutex_);
   std::int64_t status_ms_ GUARDED_BY(mutex_) = 0;
   std::atomic<bool> may_lack_completed_purges_{false};
-  std::optional<std::promise<void>> return_attempt_;  // set while start() may be waiting
+  std::optional<std::promise<void>> caught_up_;  // set until end_catching_up()
   std::atomic<bool> is_caught_up_{false};
   LoopThread thread_;
 };

@@ -21,6 +21,7 @@ from name_server import NameServer
 from scripted_origin import Say, ScriptedOrigin
 
 REQUERY_S = 1  # Resolver::kRequeryMs
+CATCH_UP_S = 1  # kCatchUpMs
 MAX_RESTARTS = 3  # of one program; the next one is the incident `program-restarting`
 ALONE = ("unshare", "--pid", "--fork", "--mount-proc")  # `doctor` examines every process that it sees, also those of other tests
 CAN_RUN_ALONE = subprocess.run([*ALONE, "true"], capture_output=True).returncode == 0
@@ -270,6 +271,24 @@ def test_an_edge_keeps_its_cache_if_no_node_has_heard_of_its_stop(fleet):
     fleet.node.stop()
     restart_edge(fleet, "a")
     until(lambda: fleet.get(ip) == (200, "0", True))
+
+
+def test_an_edge_revalidates_while_it_asks_for_the_missed_purges(fleet):
+    ip = fleet.start_edge("a")
+    until(lambda: fleet.get(ip) == (200, "0", True))
+    fleet.node.stop()
+    fleet.stop_edge("a")
+    may_use_cache_at = time.monotonic() + CATCH_UP_S
+
+    def check_and_tell_if_over():
+        with contextlib.suppress(ConnectionError):
+            assert not fleet.get(ip)[2] or time.monotonic() > may_use_cache_at
+        return time.monotonic() > may_use_cache_at
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        client = pool.submit(lambda: until(check_and_tell_if_over))
+        fleet.start_edge("a", ip)
+        client.result()
 
 
 def test_an_edge_revalidates_after_a_long_stop_that_no_node_has_heard_of(fleet):
