@@ -77,16 +77,17 @@ void ClientEvidence::record(const ClientTraffic& totals, bool is_incident) {
     const ClientTraffic& recent = window_[window_.size() - std::min<std::size_t>(window_.size(), 3)];
     const bool is_fresh = totals.sampled[i] - recent.sampled[i] > totals.lossy[i] - recent.lossy[i];
     const auto lossy = static_cast<double>(totals.lossy[i] - first.lossy[i]);
-    const double excess = lossy / static_cast<double>(sampled) - family.usual_loss;
+    const double share = lossy / static_cast<double>(sampled), usual = family.usual_loss.back();
     // Without failed probes, it takes more samples to rule out chance.
     const bool has_enough =
         !is_quiet || count_connections(totals, i) - count_connections(first, i) >= kMinQuietConnections;
-    const bool is_lossy = excess >= kMinLossyExcess;
+    const bool is_lossy = share - family.usual_loss.front() >= kMinLossyExcess;
     if (is_lossy && has_enough) family.connectivity = wire::Connectivity::kClientsLosePackets;
     if (!is_incident) {
       family.averaged_seconds = std::min(family.averaged_seconds + 1, kUsualLossSeconds);
-      family.usual_loss += excess / (family.averaged_seconds * (is_lossy ? 10 : 1));
-    } else if (excess <= kMaxCleanExcess && sampled >= 2 * kMinClientSamples && is_fresh) {
+      family.usual_loss.push_back(usual + (share - usual) / (family.averaged_seconds * (is_lossy ? 10 : 1)));
+      if (family.usual_loss.size() > kQuietWindowSeconds) family.usual_loss.pop_front();
+    } else if (share - usual <= kMaxCleanExcess && sampled >= 2 * kMinClientSamples && is_fresh) {
       family.connectivity = wire::Connectivity::kGood;
     }
   }

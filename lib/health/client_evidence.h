@@ -77,7 +77,9 @@ class ClientEvidence {
  private:
   static constexpr int kMinFailingSeconds = 4;
   struct Family {
-    double usual_loss = 0;  // moving average of the share of lossy samples
+    // The moving average of the share of lossy samples, in each of the last seconds. Loss is compared with
+    // the oldest, because the average follows a fault while the window fills with it.
+    std::deque<double> usual_loss = {0};
     wire::Connectivity connectivity = wire::Connectivity::kUnknown;
     int unsampled_seconds = 0;
     int averaged_seconds = 10;  // the span of `usual_loss`, which grows after the start

@@ -54,6 +54,19 @@ TEST_F(ClientEvidenceTest, AQuietEdgeNoticesLossInManyConnectionsButNotInOne) {
   EXPECT_EQ(run(1, 1, 1, false), wire::Connectivity::kClientsLosePackets);
 }
 
+TEST_F(ClientEvidenceTest, LossDoesNotBecomeUsualBeforeAYoungEdgeHasNoticedIt) {
+  const auto run_quietly = [this](int seconds, bool is_lossy) {
+    for (int i = 0; i < seconds; ++i) {
+      ++totals_.new_connections[{443, 0}].sampled;
+      run(1, 1, is_lossy && i % 2 == 0 ? 1 : 0, false);
+    }
+    return evidence_.connectivity(0);
+  };
+  EXPECT_EQ(run_quietly(15, false), wire::Connectivity::kUnknown);
+  EXPECT_EQ(run_quietly(25, true), wire::Connectivity::kClientsLosePackets);
+  EXPECT_EQ(run_quietly(60, true), wire::Connectivity::kClientsLosePackets);
+}
+
 TEST_F(ClientEvidenceTest, UsualLossIsNoFault) {
   run(600, 4, 2, false);
   EXPECT_EQ(run(5, 4, 2, true), wire::Connectivity::kGood);
