@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "control-plane/api/monitoring/edge_record_problems.h"
 #include "control-plane/cluster/region_totals.h"
@@ -61,7 +62,9 @@ void ProblemMonitor::evaluate() {
   const ClusterState& state = *log_.state();
   ++generation_;
   evaluated_seq_ = state.last_applied_seq();
-  evaluated_ms_ = loop_.now_ms();
+  const std::int64_t previous_ms = std::exchange(evaluated_ms_, loop_.now_ms());
+  if (generation_ > 1 && evaluated_ms_ - previous_ms > silence_ms_ + kIntervalMs)
+    recovered_ms_ = evaluated_ms_ + silence_ms_ + kIntervalMs;
   std::vector<ReportingEdge> edges;
   std::size_t joined = 0;
   const auto due_ms = std::exchange(first_report_due_ms_, {});
@@ -86,7 +89,9 @@ void ProblemMonitor::evaluate() {
   if (is_settled_ && log_.has_loaded_state()) {
     itemized_.problems = detect_problems(edges);
     const bool has_configuration = state.config_history().current_fleet_config().latest_version_number() > 0;
-    itemized_.missing_evidence = describe_missing_evidence(edges, has_configuration);
+    itemized_.missing_evidence = evaluated_ms_ < recovered_ms_
+                                     ? "The control node was paused, so the edges' reports may be old."
+                                     : describe_missing_evidence(edges, has_configuration);
   } else {
     itemized_.missing_evidence = "The control node has just started, and waits for the edges' reports.";
     std::vector<FleetProblem> premature;

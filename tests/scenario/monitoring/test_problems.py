@@ -81,6 +81,19 @@ def reporting(at, *names):
         reporter.join()
 
 
+def test_a_node_that_was_paused_does_not_trust_the_waiting_reports(cluster):  # noqa: F811
+    at = cluster(base="tls: { own: true }\n")
+    apply(at, document())
+    with reporting(at, "fra-1"):
+        until(lambda: problems(at)["status"] == "ok")
+        at.node.process.signal(signal.SIGSTOP)
+        resume_at = time.monotonic() + 8  # the node's own clock must pass `edge_silence` and one evaluation
+        until(lambda: time.monotonic() > resume_at)
+        at.node.process.signal(signal.SIGCONT)
+        until(lambda: "was paused" in problems(at).get("why", ""))
+        until(lambda: problems(at)["status"] == "ok")
+
+
 def test_all_readers_show_the_same_problem(cluster, meridian):  # noqa: F811
     at = cluster(base=OWN_AND_PATIENT)
     log_in(meridian, at)
