@@ -78,8 +78,8 @@ bool prefer_ballots(Ballots& ballots, const Predicate& is_preferred) {
 }  // namespace
 
 HealthVoteCounter::HealthVoteCounter(std::span<const ObserverReport> observer_reports, Regions dead,
-                                     Regions impaired)
-    : dead_(std::move(dead)), impaired_(std::move(impaired)), reports_(observer_reports) {}
+                                     std::set<std::string> unanswered)
+    : dead_(std::move(dead)), unanswered_(std::move(unanswered)), reports_(observer_reports) {}
 
 // Removes the failures that are not the target's or the path's, and marks the successes between lost probes.
 void HealthVoteCounter::attribute_failures(std::vector<Ballot>& ballots, ProbeScope scope,
@@ -238,7 +238,7 @@ VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) cons
     count.is_inconclusive = count.is_from_inside = false;
     if (!count.addresses) count.addresses.emplace().only_decided = clients_.reporting_addresses(region);
   }
-  count.failed_observer_share = doubts_.share_with_failures(region, impaired_);
+  count.failed_observer_share = doubts_.share_with_failures(region);
   if (count.failed_observer_share == 0 && are_served(clients_.at(region, {})) &&
       clients_.failing_ports(region).empty())
     count.doubt.clear();

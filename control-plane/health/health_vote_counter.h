@@ -72,10 +72,10 @@ class HealthVoteCounter {
  public:
   using Regions = std::set<std::string, std::less<>>;
 
-  // By the current verdicts, the regions in `dead` are dead, and those in `impaired` have an address that
-  // gives no answer.
+  // By the current verdicts, the regions in `dead` are dead, and the addresses in `unanswered` give no
+  // answer.
   explicit HealthVoteCounter(std::span<const ObserverReport> observer_reports, Regions dead = {},
-                             Regions impaired = {});
+                             std::set<std::string> unanswered = {});
   HealthVoteCounter(const HealthVoteCounter&) = delete;
   HealthVoteCounter& operator=(const HealthVoteCounter&) = delete;
 
@@ -100,11 +100,12 @@ class HealthVoteCounter {
   std::vector<Ballot> ballots_on_address(std::span<const ProbeResultWithObserver> voters,
                                          const Target& target) const;
 
-  const Regions dead_, impaired_;
+  const Regions dead_;
+  const std::set<std::string> unanswered_;
   const ReportIndex reports_;
   const ClientExperience clients_{reports_};
   const FaultAttribution attribution_{reports_, clients_, dead_};
-  const RegionDoubts doubts_{reports_, clients_, dead_};
+  const RegionDoubts doubts_{reports_, clients_, dead_, unanswered_};
 };
 
 }  // namespace meridian::control

@@ -4,17 +4,28 @@
 
 namespace meridian::control {
 
-double RegionDoubts::share_with_failures(std::string_view region,
-                                         const std::set<std::string, std::less<>>& impaired) const {
+bool RegionDoubts::has_known_fault(const ObserverReport& observer) const {
+  const auto is_unanswered = [this](const ObserverReport* edge) {
+    return std::ranges::any_of(edge->client_addresses,
+                               [this](const std::string& each) { return unanswered_.contains(each); });
+  };
+  // A name server shares a fault that all edges next to it have.
+  const ReportIndex::Observers& nearby = reports_.observers_in(observer.region);
+  const bool do_all_edges_fail = std::ranges::any_of(nearby, is_unanswered) &&
+                                 std::ranges::all_of(nearby, [&](const ObserverReport* each) {
+                                   return !each->is_edge || is_unanswered(each);
+                                 });
+  return dead_.contains(observer.region) || is_unanswered(&observer) || do_all_edges_fail ||
+         is_isolated(observer) || clients_.do_most_suffer(observer.region, {});
+}
+
+double RegionDoubts::share_with_failures(std::string_view region) const {
   double failed = 0;
   for (const ProbeResultWithObserver& each : reports_.observations_of(region)) {
     const wire::HealthObservation& seen = *each.observation;
     const bool is_clean = !seen.shows_failure() && seen.worse_ports.empty() &&
                           (!seen.paths || std::ranges::max(*seen.paths) <= wire::PathState::kSteady);
-    const std::string& location = each.report->region;
-    const bool has_known_fault = dead_.contains(location) || impaired.contains(location) ||
-                                 is_isolated(*each.report) || clients_.do_most_suffer(location, {});
-    if (!is_clean && (each.is_inside() || !has_known_fault)) ++failed;
+    if (!is_clean && (each.is_inside() || !has_known_fault(*each.report))) ++failed;
   }
   return failed == 0 ? 0 : failed / static_cast<double>(reports_.observations_of(region).size());
 }

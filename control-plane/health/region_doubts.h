@@ -13,21 +13,23 @@ namespace meridian::control {
 class RegionDoubts {
  public:
   RegionDoubts(const ReportIndex& reports, const ClientExperience& clients,
-               const std::set<std::string, std::less<>>& dead)
-      : reports_(reports), clients_(clients), dead_(dead) {}
+               const std::set<std::string, std::less<>>& dead, const std::set<std::string>& unanswered)
+      : reports_(reports), clients_(clients), dead_(dead), unanswered_(unanswered) {}
 
   // Returns the share of observers that have lately lost even one probe, without a known fault of their own.
-  double share_with_failures(std::string_view region,
-                             const std::set<std::string, std::less<>>& impaired) const;
+  double share_with_failures(std::string_view region) const;
   // Says why neither clients nor probes show that the region serves.
   std::string find_lack_of_evidence(std::string_view region) const;
   // Says how the region's clients suffer.
   std::string find_doubt_in_clients(std::string_view region) const;
 
  private:
+  bool has_known_fault(const ObserverReport& observer) const;
+
   const ReportIndex& reports_;
   const ClientExperience& clients_;
   const std::set<std::string, std::less<>>& dead_;
+  const std::set<std::string>& unanswered_;  // addresses
 };
 
 }  // namespace meridian::control

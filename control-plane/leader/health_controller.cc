@@ -47,15 +47,15 @@ HealthVoteCounter::Regions dead_regions(const RegionVerdicts& verdicts) {
   return dead;
 }
 
-HealthVoteCounter::Regions impaired_regions(const RegionVerdicts& verdicts) {
-  const auto is_unanswered = [](const wire::AddressFault& each) {
-    return each.site.empty() && each.why.find(health::kNoAnswerReason) != std::string::npos;
-  };
-  HealthVoteCounter::Regions impaired;
+std::set<std::string> unanswered_addresses(const RegionVerdicts& verdicts) {
+  std::set<std::string> addresses;
   for (const auto& [region, kept] : verdicts.verdicts_by_region()) {
-    if (std::ranges::any_of(kept.verdict.faults, is_unanswered)) impaired.insert(region);
+    for (const wire::AddressFault& fault : kept.verdict.faults) {
+      if (fault.site.empty() && fault.why.find(health::kNoAnswerReason) != std::string::npos)
+        addresses.insert(fault.address);
+    }
   }
-  return impaired;
+  return addresses;
 }
 
 // Returns the part of a tally that may change the region's verdict, given the verdicts on the other regions.
@@ -211,7 +211,7 @@ std::vector<RegionHealth> HealthController::health_by_region() const {
   }
   const std::vector<ObserverReport> observer_reports = this->collect_observer_reports();
   const RegionVerdicts& verdicts = log_.state()->region_health_verdicts();
-  const HealthVoteCounter poll(observer_reports, dead_regions(verdicts), impaired_regions(verdicts));
+  const HealthVoteCounter poll(observer_reports, dead_regions(verdicts), unanswered_addresses(verdicts));
   std::vector<RegionHealth> all;
   for (auto& [name, region] : regions) {
     region.name = name;

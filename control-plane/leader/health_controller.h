@@ -67,6 +67,7 @@ class HealthController final : private EdgeReportObserver {
   // verdicts.
   void set_rules(const std::optional<health::HealthCheckRules>& rules);
   bool is_enabled() const { return rules_.has_value(); }
+  health::HealthCheckRules rules() const { return rules_.value_or(health::HealthCheckRules()); }
   // Returns the health of every region that has edges or is listed, sorted by name.
   std::vector<RegionHealth> health_by_region() const;
   // Returns the current reports of the other observers, for the response to a name server's heartbeat.

@@ -34,21 +34,26 @@ void RegionTrafficProblems::History::forget_traffic() {
 }
 
 // Short outages and sporadic losses change the votes only now and then. So it also raises a doubt if many
-// observers keep losing probes, and a doubt ends only with the last loss.
+// observers keep losing probes, and any loss prolongs a doubt.
 bool RegionTrafficProblems::update_and_confirm_doubt(const RegionSituation& region, std::int64_t now_ms,
                                                      History& history) {
   // A single outage without a verdict leaves the observers' histories in this time.
-  constexpr std::int64_t kSingleOutageMs = 16'000;
+  const std::int64_t single_outage_ms =
+      region.rules.fall * region.rules.timeout_ms + 10 * region.rules.interval_ms;
   constexpr double kManyObservers = 0.4;
+  constexpr std::int64_t kMaxPersistenceMs = 60'000;
   const bool do_many_fail = region.is_up && region.failed_observer_share >= kManyObservers;
   history.losses.update_and_confirm(do_many_fail, now_ms);
-  const bool keep_failing = do_many_fail && history.losses.has_lasted(kSingleOutageMs);
-  if (!region.doubt.empty())
-    history.last_doubt = "Observer " + region.doubt + ".";
-  else if (keep_failing)
-    history.last_doubt = "Many observers keep losing some of their probes.";
-  const bool persists = history.doubt.has_lasted(kConfirmMs) && region.failed_observer_share > 0;
-  return history.doubt.update_and_confirm(!region.doubt.empty() || keep_failing || persists, now_ms);
+  const bool keep_failing = do_many_fail && history.losses.has_lasted(single_outage_ms);
+  const bool is_raised = !region.doubt.empty() || keep_failing;
+  if (is_raised) {
+    history.last_doubt = region.doubt.empty() ? "Many observers keep losing some of their probes."
+                                              : "Observer " + region.doubt + ".";
+    history.last_doubt_ms = now_ms;
+  }
+  const bool persists = history.doubt.has_lasted(kConfirmMs) && region.failed_observer_share > 0 &&
+                        now_ms - history.last_doubt_ms < kMaxPersistenceMs;
+  return history.doubt.update_and_confirm(is_raised || persists, now_ms);
 }
 
 bool RegionTrafficProblems::has_traffic_vanished(const RegionSituation& region, std::int64_t elapsed_ms,
@@ -58,13 +63,19 @@ bool RegionTrafficProblems::has_traffic_vanished(const RegionSituation& region, 
   const bool is_reported =
       history.rate.deviation() != nullptr ||
       std::ranges::any_of(history.ports, [](const auto& each) { return each.second.is_reported; });
-  if (!region.is_up || (!region.is_serving && !is_reported) || region.map_share <= history.usual_share / 2) {
+  if (!region.is_up || region.map_share <= history.usual_share / 2) {
     history.forget_traffic();
     history.usual_share = 0;
     return false;
   }
   const auto step_ms = static_cast<double>(elapsed_ms);
   history.usual_share = std::max(region.map_share, history.usual_share * (1 - step_ms / kUsualShareMs));
+  // The fault of one address explains a loss of the region's traffic, but not that of the other addresses.
+  if (!region.is_serving && !is_reported) {
+    history.rate.reset();
+    history.ports.clear();
+    return false;
+  }
   history.rate.observe(region.rate * step_ms / 1000, {last_ms_, step_ms / 1000});
   return history.rate.deviation() != nullptr;
 }
@@ -112,6 +123,7 @@ std::string RegionTrafficProblems::describe_abandoned_addresses(const RegionSitu
   auto before = std::exchange(history.ports_by_address, {});
   std::string addresses;
   for (const auto& [address, now] : region.client_ports_by_address) {
+    if (region.faulty_addresses.contains(address)) continue;
     const std::string ports =
         describe_abandoned_ports(now, all, history.ports_by_address[address] = std::move(before[address]));
     if (!ports.empty())

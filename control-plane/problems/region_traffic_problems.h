@@ -3,12 +3,14 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "control-plane/problems/fleet_problem.h"
 #include "lib/anomaly/rate_monitor.h"
 #include "lib/health/client_evidence.h"
+#include "lib/health/probe_state.h"
 
 namespace meridian::control {
 
@@ -29,6 +31,8 @@ struct RegionSituation {
   Ports client_ports = {};
   std::map<std::string, Ports> client_ports_by_address = {};
   double failed_observer_share = 0;  // see VoteTally
+  health::HealthCheckRules rules = {};
+  std::set<std::string> faulty_addresses = {};  // by its verdict, for any site
 };
 
 // Finds the problems of regions that move no client: doubts, vanished traffic and overload. The caller
@@ -59,6 +63,7 @@ class RegionTrafficProblems {
   struct History {
     Episode doubt, illness, losses;
     std::string last_doubt;
+    std::int64_t last_doubt_ms = 0;
     double usual_share = 0;
     PortHistories ports;
     std::map<std::string, PortHistories> ports_by_address;

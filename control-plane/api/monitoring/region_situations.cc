@@ -27,11 +27,16 @@ std::vector<RegionSituation> RegionSituations::collect(const ClusterState& state
     region.is_up = kept == nullptr || kept->verdict.state == wire::RegionHealthState::kUp;
     region.is_serving = health.edges > 0 && health.reporting_edges == health.edges &&
                         (kept == nullptr || kept->verdict.faults.empty());
+    if (kept != nullptr) {
+      for (const wire::AddressFault& fault : kept->verdict.faults)
+        region.faulty_addresses.insert(fault.address);
+    }
     // In both cases, name servers may have moved more clients than the logged map has.
     if (is_restored || state.steering_state().drains().contains(health.name)) region.map_share = 0;
     region.is_voted_ill = health.count.state == wire::RegionHealthState::kIll;
     region.lacks_edges = health.is_judged && !health.has_joined;
     region.doubt = health.count.doubt;
+    region.rules = health_.rules();
     region.failed_observer_share = health.count.failed_observer_share;
     if (region.doubt.empty() && has_several && health.edges > 0) region.doubt = health.count.lack_of_evidence;
     // Votes that come and go may never become a verdict.

@@ -101,14 +101,17 @@ TEST(FaultAttribution, AnIsolatedNameServerBelievesOnlyRefusalsFromItsOwnRegion)
 
 TEST(FaultAttribution, AnObserverWithAKnownFaultRaisesNoDoubtAboutARegionThatServesItsClients) {
   for (const Rating rating : {Rating::kIsolated, Rating::kGood}) {
-    const HealthVoteCounter::Regions none, us = {"us"};
-    for (const auto& [dead, impaired] : {std::pair(none, none), std::pair(us, none), std::pair(none, us)}) {
-      std::vector reports = {rated_edge("eu", Rating::kGood, {probe_of("us", Path::kFailing)}),
-                             rated_edge("us", rating, {probe_of("eu", Path::kFailing)})};
-      reports[0].client_ports = {{443, {Path::kSteady}}};
-      const HealthVoteCounter counter(reports, dead, impaired);
-      EXPECT_EQ(counter.tally_votes_on_region("eu").doubt.empty(),
-                dead != impaired || rating == Rating::kIsolated);
+    for (const bool is_dead : {false, true}) {
+      for (const std::string unanswered : {"198.51.100.1", "198.51.100.2"}) {
+        std::vector reports = {rated_edge("eu", Rating::kGood, {probe_of("us", Path::kFailing)}),
+                               rated_edge("us", rating, {probe_of("eu", Path::kFailing)})};
+        reports[0].client_ports = {{443, {Path::kSteady}}};
+        reports[1].client_addresses[0] = "198.51.100.1";
+        const HealthVoteCounter counter(
+            reports, is_dead ? HealthVoteCounter::Regions{"us"} : HealthVoteCounter::Regions(), {unanswered});
+        EXPECT_EQ(counter.tally_votes_on_region("eu").doubt.empty(),
+                  is_dead || rating == Rating::kIsolated || unanswered == reports[1].client_addresses[0]);
+      }
     }
   }
 }

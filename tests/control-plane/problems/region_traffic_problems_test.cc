@@ -82,10 +82,22 @@ TEST_F(RegionTrafficProblemsTest, AnAddressThatDrainsIsNoProblem) {
   us_.client_ports[port] = us_.client_ports_by_address["192.0.2.2"][port] = wire::PathState::kSteady;
   problems_after(60);
   us_.is_serving = false;
+  us_.faulty_addresses = {"192.0.2.2"};
   us_.client_ports_by_address["192.0.2.2"][port] = wire::PathState::kFailing;
   EXPECT_EQ(problems_after(30), "");
   us_.is_serving = true;
+  us_.faulty_addresses.clear();
   EXPECT_EQ(problems_after(30), "");
+}
+
+TEST_F(RegionTrafficProblemsTest, TheFaultOfOneAddressHidesNoLossAtAnother) {
+  const health::ClientPort port{443, 1};
+  eu_.client_ports[port] = us_.client_ports_by_address["2001:db8::1"][port] = wire::PathState::kSteady;
+  us_.is_serving = false;
+  us_.faulty_addresses = {"192.0.2.1"};
+  EXPECT_EQ(problems_after(60), "");
+  us_.client_ports_by_address["2001:db8::1"][port] = wire::PathState::kFailing;
+  EXPECT_EQ(problems_after(7), "traffic-vanished us;");
 }
 
 TEST_F(RegionTrafficProblemsTest, TrafficThatTheMapTookAwayIsNoProblem) {
@@ -150,12 +162,14 @@ TEST_F(RegionTrafficProblemsTest, OnlyALastingDoubtIsReported) {
 TEST_F(RegionTrafficProblemsTest, TheLossesOfAFewObserversKeepADoubtButRaiseNone) {
   us_.failed_observer_share = 0.2;
   EXPECT_EQ(problems_after(30), "");
-  us_.doubt = "eu-1: probes are lost";
-  EXPECT_EQ(problems_after(7), "region-in-doubt us;");
-  us_.doubt.clear();
-  EXPECT_EQ(problems_after(60), "region-in-doubt us;");
-  us_.failed_observer_share = 0;
-  EXPECT_EQ(problems_after(7), "");
+  for (const bool do_losses_end : {false, true}) {
+    us_.doubt = "eu-1: probes are lost";
+    EXPECT_EQ(problems_after(7), "region-in-doubt us;");
+    us_.doubt.clear();
+    EXPECT_EQ(problems_after(40), "region-in-doubt us;");
+    if (do_losses_end) us_.failed_observer_share = 0;
+    EXPECT_EQ(problems_after(do_losses_end ? 7 : 30), "");
+  }
 }
 
 TEST_F(RegionTrafficProblemsTest, ShortOutagesRaiseADoubtOnlyIfTheyRepeat) {
