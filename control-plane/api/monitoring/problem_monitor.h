@@ -105,8 +105,8 @@ class ProblemMonitor final : private EdgeReportObserver {
   std::uint64_t generation_ = 0;
   std::uint64_t evaluated_seq_ = 0;
   std::int64_t evaluated_ms_ = 0;
-  std::int64_t recovered_ms_ =
-      0;  // from this time, no report has waited in a socket during a pause of this node
+  // Until this time, a report may have waited in a socket during a pause of this node.
+  std::int64_t recovered_ms_ = 0;
   Timer timer_;
 };
 
