@@ -16,6 +16,14 @@ class ClientEvidenceTest : public testing::Test {
     }
     return evidence_.connectivity(0);
   }
+  // One client connects each second, and `lossy` of every `period` lose packets.
+  wire::Connectivity run_quietly(int seconds, int lossy, int period) {
+    for (int i = 0; i < seconds; ++i) {
+      ++totals_.new_connections[{443, 0}].sampled;
+      run(1, 1, i % period < lossy ? 1 : 0, false);
+    }
+    return evidence_.connectivity(0);
+  }
   ClientTraffic totals_;
   ClientEvidence evidence_;
 };
@@ -55,16 +63,13 @@ TEST_F(ClientEvidenceTest, AQuietEdgeNoticesLossInManyConnectionsButNotInOne) {
 }
 
 TEST_F(ClientEvidenceTest, LossDoesNotBecomeUsualBeforeAYoungEdgeHasNoticedIt) {
-  const auto run_quietly = [this](int seconds, bool is_lossy) {
-    for (int i = 0; i < seconds; ++i) {
-      ++totals_.new_connections[{443, 0}].sampled;
-      run(1, 1, is_lossy && i % 2 == 0 ? 1 : 0, false);
-    }
-    return evidence_.connectivity(0);
-  };
-  EXPECT_EQ(run_quietly(15, false), wire::Connectivity::kUnknown);
-  EXPECT_EQ(run_quietly(25, true), wire::Connectivity::kClientsLosePackets);
-  EXPECT_EQ(run_quietly(60, true), wire::Connectivity::kClientsLosePackets);
+  EXPECT_EQ(run_quietly(15, 0, 1), wire::Connectivity::kUnknown);
+  EXPECT_EQ(run_quietly(25, 2, 5), wire::Connectivity::kClientsLosePackets);
+}
+
+TEST_F(ClientEvidenceTest, LossInHalfOfTheConnectionsStaysReported) {
+  run_quietly(15, 0, 1);
+  EXPECT_EQ(run_quietly(85, 1, 2), wire::Connectivity::kClientsLosePackets);
 }
 
 TEST_F(ClientEvidenceTest, UsualLossIsNoFault) {
