@@ -84,21 +84,16 @@ finish() {
 # in_parallel MOST FUNCTION ARGUMENT...: calls the function once with each argument, MOST of them at once. A subshell, so
 # that `wait` sees no other children.
 in_parallel() (
-  most=$1 function=$2 status=0 running=0
+  most=$1 function=$2 successes=$(mktemp)
+  trap 'rm -f "$successes"' EXIT
   shift 2
+  # `wait -n` can miss a job that ended before it was called, and then it fails. So its status decides nothing.
   for argument in "$@"; do
-    if [[ $running -ge $most ]]; then
-      wait -n || status=1
-      running=$((running - 1))
-    fi
-    "$function" "$argument" &
-    running=$((running + 1))
+    while [[ $(jobs -rp | wc -l) -ge $most ]]; do wait -n || true; done
+    { "$function" "$argument" && echo >>"$successes"; } &
   done
-  while [[ $running -gt 0 ]]; do
-    wait -n || status=1
-    running=$((running - 1))
-  done
-  exit "$status"
+  wait
+  [[ $(wc -l <"$successes") -eq $# ]]
 )
 
 # What a log says of a failure: a sanitizer's first words, or the end.

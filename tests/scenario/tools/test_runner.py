@@ -96,6 +96,14 @@ def test_a_search_keeps_to_its_time_and_stops_at_a_failure(run, tmp_path):
     assert not (tmp_path / "build/logs").exists()
 
 
+@pytest.mark.parametrize("statuses, failures", [("0 0 0 0 0 0", 0), ("1 0 0 0 0 0", 50), ("0 0 0 0 0 1", 50), ("0 0 killed 0 0 0", 50)])
+def test_parallel_jobs_fail_exactly_if_one_of_them_fails(statuses, failures):
+    script = f"""set -euo pipefail; source tests/stages/stage.sh
+                 end_with() {{ if [[ $1 == killed ]]; then kill -KILL $BASHPID; fi; return $1; }}
+                 for _ in {{1..50}}; do in_parallel 4 end_with {statuses} || echo failed; done"""
+    assert subprocess.check_output(["bash", "-c", script], cwd=ROOT, text=True, timeout=2 * PATIENCE_S).count("failed") == failures
+
+
 def test_a_listed_file_that_is_missing_is_an_error(run, tmp_path):
     next(tmp_path.rglob("test_workers.py")).unlink()
     status, output, _ = run("--part", "tsan")
