@@ -395,7 +395,8 @@ std::vector<HealthVoteCounter::Ballot> HealthVoteCounter::ballots_on_address(
     ballot.is_implied = true;
     for (const wire::AddressFault& fault : *seen.faults) {
       const bool is_wider = fault.site.empty() && fault.state != wire::AddressFaultState::kDraining;
-      if (fault.port != 0 && fault.port != port) continue;
+      // The clients of any port refute that an edge is stranded.
+      if ((fault.port != 0 || fault.why == health::kStrandedReason) && fault.port != port) continue;
       if (fault.address != address || !(fault.site == site || (is_wider && ballot.is_implied))) continue;
       ballot = {each, severity_of(fault.state), fault.why};
       ballot.is_implied = fault.site != site;

@@ -226,11 +226,13 @@ void ConnectivityMonitor::update() {
   health::Isolation isolation = health::Isolation::kNone;
   if (std::ranges::max(network.connectivity) == Connectivity::kIsolated) {
     if (!is_one_location_lost(origins_, regions)) isolation = health::Isolation::kIsolated;
-    if (clients_.do_clients_suffer() || has_lost_several_regions(regions) ||
-        traffic.is_probed_by_serving_edge ||
+    const bool is_probed = traffic.is_probed_by_serving_edge ||
+                           (isolation == health::Isolation::kIsolated && traffic.is_probed_by_edges);
+    // A lossy path passes some probes in each direction, whichever end is at fault.
+    const bool is_one_way = is_probed && is_cut_off(regions, network.location, true);
+    if (clients_.do_clients_suffer() || has_lost_several_regions(regions) || is_one_way ||
         (has_never_reached_others(regions, network.location) && parts_.client_traffic &&
-         traffic.requests == 0) ||
-        (isolation == health::Isolation::kIsolated && traffic.is_probed_by_edges))
+         traffic.requests == 0))
       isolation = health::Isolation::kOwnFault;
   }
   if (is_cut_off(regions, network.location, isolation != health::Isolation::kNone)) parts_.cut_off();

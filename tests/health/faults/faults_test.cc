@@ -135,6 +135,10 @@ TEST(GeneratedFaults, ClientsKeepTheLastRegionWhileOthersRefuseOrTimeOut) {
   EXPECT_EQ(search({.schedules = test::rounds(30), .draw = draw_last_region_schedule}), 0U);
 }
 
+TEST(GeneratedFaults, ClientsDoNotMoveToALossyRegionWithTheOrigin) {
+  EXPECT_EQ(search({.from = 60, .schedules = test::rounds(70), .draw = draw_lossy_origin_schedule}), 0U);
+}
+
 TEST(GeneratedFaults, EarlierOutagesDoNotDelayTheNextFailover) {
   EXPECT_EQ(search({.schedules = test::rounds(15), .draw = draw_successive_schedule}), 0U);
 }
@@ -192,6 +196,8 @@ int main(int argc, char** argv) {
       options.draw = meridian::faults::draw_successive_schedule;
     } else if (flag == "--last-region") {
       options.draw = meridian::faults::draw_last_region_schedule;
+    } else if (flag == "--lossy-origin") {
+      options.draw = meridian::faults::draw_lossy_origin_schedule;
     } else if (flag == "--no-hits") {
       options.draw = meridian::faults::draw_schedule_without_hits;
     } else if (flag == "--hard") {
@@ -205,7 +211,7 @@ int main(int argc, char** argv) {
     } else {
       std::cerr << "usage: faults_test [--seed N | --schedules N [--from N] [--examples N] [--until-found] "
                    "[--hard | --only-hits | --last-hits]] [--long | --flapping | --successive | "
-                   "--last-region | --no-hits] [--timing N]\n";
+                   "--last-region | --lossy-origin | --no-hits] [--timing N]\n";
       return 2;
     }
   }

@@ -118,6 +118,8 @@ Schedule draw_schedule(std::uint64_t seed) {
   schedule.fleet = draw_topology(dice);
   schedule.is_quiet = sim::Dice(seed, "traffic").percent(30);
   schedule.has_hits = sim::Dice(seed, "cache").percent(50);
+  schedule.fleet.has_origin_network = schedule.fleet.place_of(schedule.fleet.origin) < schedule.fleet.regions &&
+                                      sim::Dice(seed, "origin network").percent(50);
   std::int64_t at_ms = Schedule::kWarmMs + draw_time_ms(dice, 250, 1000);
   for (int left = dice.percent(60) ? 2 : 1; left > 0; --left) {
     if (dice.percent(65)) {
@@ -218,6 +220,28 @@ Schedule draw_last_region_schedule(std::uint64_t seed) {
   const HostSet killed = fleet.hosts_with(Role::kEdge) & ~cut.where & ~fleet.hosts_in(last);
   schedule.program_faults.push_back(
       {{at_ms, kNeverMs, killed, "edges killed except in " + fleet.place_name(last)}});
+  return schedule;
+}
+
+Schedule draw_lossy_origin_schedule(std::uint64_t seed) {
+  sim::Dice dice(seed, "lossy origin");
+  Schedule schedule;
+  const Topology& fleet = schedule.fleet;
+  do {
+    schedule.fleet = draw_topology(dice);
+  } while (fleet.regions > 2 || fleet.place_of(fleet.origin) >= fleet.regions);
+  schedule.fleet.has_origin_network = dice.percent(50);
+  const std::size_t lossy = fleet.place_of(fleet.origin);
+  const std::int64_t at_ms = Schedule::kWarmMs + draw_time_ms(dice, 250, 1000);
+  const std::int64_t loss_percent = dice.between(20, 60);
+  schedule.last_region = 1 - lossy;
+  schedule.has_hits = true;
+  schedule.end_ms = at_ms + 2 * kFailoverMs;
+  NetworkFault& fault = schedule.network_faults.emplace_back();
+  static_cast<Fault&>(fault) = {at_ms, kNeverMs, fleet.hosts_in(lossy),
+                                fleet.place_name(lossy) + " loss=" + std::to_string(loss_percent) + "%"};
+  fault.towards = ~fault.where;
+  fault.effect.loss = static_cast<double>(loss_percent) / 100;
   return schedule;
 }
 

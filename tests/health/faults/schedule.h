@@ -110,5 +110,7 @@ Schedule draw_flapping_schedule(std::uint64_t seed);
 Schedule draw_successive_schedule(std::uint64_t seed);
 // Draws three to five regions. The one with the origin is cut off, and all others but one lose their edges.
 Schedule draw_last_region_schedule(std::uint64_t seed);
+// Draws two regions. The one with the origin loses so many packets that only the other's cache serves well.
+Schedule draw_lossy_origin_schedule(std::uint64_t seed);
 
 }  // namespace meridian::faults

@@ -85,13 +85,14 @@ std::string Topology::describe() const {
   std::string text;
   for (HostId host = 0; host < clients; ++host) text += hosts[host].name + " ";
   for (const std::uint16_t port : ports) text.append(":").append(std::to_string(port));
+  if (has_origin_network) text += " origin-network";
   return families.size() == 2 ? text + " dual-stack" : text;
 }
 
 std::string Topology::ip_of(HostId host, Family family) const {
   std::array<char, 24> digits{};
   std::to_chars(digits.data(), &digits.back(), host + 1, family == Family::kIpv4 ? 10 : 16);
-  const std::string network = std::to_string(place_of(host) + 1);
+  const std::string network = std::to_string((has_origin_network && host == origin ? kCloud : place_of(host)) + 1);
   return (family == Family::kIpv4 ? "198.19." + network + "." : "2001:db8:" + network + "::") + digits.data();
 }
 

@@ -35,6 +35,7 @@ struct Topology {
   HostId origin = 0, clients = 0;
   std::vector<std::uint16_t> ports = {kHttpPort, kHttpsPort};
   std::vector<Family> families = {Family::kIpv4};
+  bool has_origin_network = false;  // true if the origin's address does not show its place
 
   std::size_t place_of(HostId host) const { return hosts[host].place; }
   std::string place_name(std::size_t place) const;
