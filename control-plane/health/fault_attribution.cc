@@ -95,7 +95,7 @@ Blame FaultAttribution::attribute(const ProbeResultWithObserver& failure, ProbeS
   // The network is not the cause if the next address answers.
   if (is_path_steady) return Blame::kTarget;
   // The region's own report confirms the failure, even of an observer that has lost the origins with it.
-  if (is_closed(failure.observation->region)) return Blame::kTarget;
+  if (is_closed(failure.observation->region, scope)) return Blame::kTarget;
   if (clients == PathState::kUnknown && !has_probably_exited(failure, reports_)) {
     clients = clients_.last_known(failure.observation->region, scope);
     if (are_served(clients)) return is_between_outages(clients) ? Blame::kTarget : Blame::kUnknown;
@@ -313,7 +313,7 @@ std::optional<bool> FaultAttribution::is_reached_by_others(std::string_view regi
 
 bool FaultAttribution::may_be_cut_off(const ProbeResultWithObserver& failure, ProbeScope scope) const {
   const ObserverReport& observer = *failure.report;
-  if (!observer.connectivity || is_closed(failure.observation->region) ||
+  if (!observer.connectivity || is_closed(failure.observation->region, scope) ||
       std::ranges::any_of(reports_.observers_in(failure.observation->region), &ObserverReport::is_edge))
     return false;
   bool misses_others = is_isolated(observer) || std::ranges::any_of(reports_.observers_in(observer.region),
@@ -332,8 +332,10 @@ bool FaultAttribution::may_be_cut_off(const ProbeResultWithObserver& failure, Pr
   return misses_others;
 }
 
-bool FaultAttribution::is_closed(std::string_view region) const {
-  return std::ranges::any_of(reports_.observers_in(region), &ObserverReport::is_closed);
+bool FaultAttribution::is_closed(std::string_view region, ProbeScope scope) const {
+  return std::ranges::any_of(reports_.observers_in(region), [&](const ObserverReport* each) {
+    return scope.family ? each->is_closed[*scope.family] : std::ranges::min(each->is_closed);
+  });
 }
 
 bool FaultAttribution::may_be_closed(std::string_view region) const {

@@ -48,7 +48,7 @@ class FaultAttribution {
   };
   Blame compare_networks(const ProbeResultWithObserver& failure, ProbeScope scope) const;
   bool serves_clients(const ObserverReport& observer, ProbeScope scope) const;
-  bool is_closed(std::string_view region) const;
+  bool is_closed(std::string_view region, ProbeScope scope) const;
   bool has_exited(std::string_view region) const;
   bool is_blind(const ObserverReport& observer, ProbeScope scope) const;
   Defence hear_target(const ProbeResultWithObserver& failure, ProbeScope scope) const;

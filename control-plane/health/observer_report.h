@@ -30,8 +30,8 @@ struct ObserverReport {
   wire::ByFamily<std::string> client_addresses = {};
   // True for an edge's report that came in its answer to a probe.
   bool is_public = false;
-  bool has_lost_fetches = false;  // true for an edge that gets no responses from origins
-  bool is_closed = false;         // see wire::ObserverNetwork
+  bool has_lost_fetches = false;        // true for an edge that gets no responses from origins
+  wire::ByFamily<bool> is_closed = {};  // see wire::ObserverNetwork
   std::int64_t age_ms = 0;
 };
 

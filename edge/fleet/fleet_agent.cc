@@ -58,7 +58,7 @@ probe::ObserverThread::Dependencies FleetAgent::make_probe_thread_dependencies(
             const OriginRequestCounts fetches = sum_origin_request_counts(counters.all_counters());
             traffic.origin_answers = fetches.answers;
             traffic.origin_failures = fetches.failures;
-            traffic.is_probed_by_edges = status.is_probed_by_edges(system_clock().mono_ms());
+            traffic.is_probed_by_edges = status.probed_families(system_clock().mono_ms());
             traffic.is_probed_by_serving_edge = status.is_probed_by_serving_edge(system_clock().mono_ms());
             return traffic;
           },

@@ -13,10 +13,6 @@
 namespace meridian::edge {
 namespace {
 
-std::size_t client_family(const SocketAddress& peer) {
-  return extract_embedded_ipv4(peer).family() == AF_INET6 ? 1 : 0;
-}
-
 // A FIN counts as one byte, and a socket that was reset keeps its count.
 bool has_bytes_in_flight(int socket) {
   int unacked = 0;

@@ -14,6 +14,11 @@
 
 namespace meridian::edge {
 
+// Returns the index into wire::ByFamily for either end of a connection.
+inline std::size_t client_family(const SocketAddress& address) {
+  return extract_embedded_ipv4(address).family() == AF_INET6 ? 1 : 0;
+}
+
 // The samples of all workers. Leaves out the fleet's observers: their connections suffer from a fault at
 // either end, so they cannot tell where it is. Thread-safe.
 class ClientLossTotals {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <string>
@@ -24,12 +25,15 @@ class HealthProbeStatus {
   std::uint64_t requests_while_stopping() const { return requests_while_stopping_; }
   void set_isolation(health::Isolation isolation) { isolation_ = isolation; }
   bool is_stranded() const { return isolation_ == health::Isolation::kOwnFault; }
-  void record_probe_by_edge(bool is_serving, std::int64_t now_ms) {
-    observed_until_ms_ = now_ms + kObservedMs;
+  void record_probe_by_edge(std::size_t family, bool is_serving, std::int64_t now_ms) {
+    observed_until_ms_[family] = now_ms + kObservedMs;
     if (is_serving) observer_serves_until_ms_ = now_ms + kObservedMs;
   }
   bool is_probed_by_serving_edge(std::int64_t now_ms) const { return now_ms < observer_serves_until_ms_; }
-  bool is_probed_by_edges(std::int64_t now_ms) const { return now_ms < observed_until_ms_; }
+  wire::ByFamily<bool> probed_families(std::int64_t now_ms) const {
+    return {now_ms < observed_until_ms_[0], now_ms < observed_until_ms_[1]};
+  }
+  bool is_probed_by_edges(std::int64_t now_ms) const { return std::ranges::max(probed_families(now_ms)); }
   // The edge's own probe results; see lib/probe/edge_views.h.
   void set_view(const std::string& line) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
@@ -60,7 +64,7 @@ class HealthProbeStatus {
  private:
   static constexpr std::int64_t kObservedMs = 3000;
 
-  std::atomic<std::int64_t> observed_until_ms_{0};
+  wire::ByFamily<std::atomic<std::int64_t>> observed_until_ms_ = {};
   std::atomic<std::int64_t> observer_serves_until_ms_{0};
   std::atomic<bool> is_draining_{false};
   std::atomic<bool> is_stopping_{false};

@@ -6,6 +6,7 @@
 
 #include "config/derived/probed_sites.h"
 #include "edge/control/control_thread.h"
+#include "edge/worker/client_loss_sampler.h"
 
 namespace meridian::edge {
 namespace {
@@ -52,7 +53,8 @@ void ProbeResponder::respond(http::Exchange& exchange, LoopContext& context, Hea
   const http::Field* const agent = exchange.request().fields.find("User-Agent");
   if (status != nullptr && agent != nullptr &&
       probe::is_probe_from_other_region(exchange.request().path, agent->value))
-    status->record_probe_by_edge(agent->value.ends_with(probe::kServingObserverMark), now_ms);
+    status->record_probe_by_edge(client_family(exchange.local_address()),
+                                 agent->value.ends_with(probe::kServingObserverMark), now_ms);
   wire::EdgeHealthHeader condition =
       status != nullptr ? status->current_edge_health(now_ms) : wire::EdgeHealthHeader();
   if (fleet != nullptr)

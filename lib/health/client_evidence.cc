@@ -19,14 +19,13 @@ constexpr int kRelayEvidenceSeconds = 18;
 // Fetches that fail this long before any probe does have another cause.
 constexpr int kOldFailureSeconds = 6;
 
-std::uint64_t count_connections(const ClientTraffic& totals, std::size_t family) {
+}  // namespace
+
+std::uint64_t ClientTraffic::connections(std::size_t family) const {
   std::uint64_t count = 0;
-  for (const auto& [port, connections] : totals.new_connections)
-    count += port.family == family ? connections.sampled : 0;
+  for (const auto& [port, each] : new_connections) count += port.family == family ? each.sampled : 0;
   return count;
 }
-
-}  // namespace
 
 void ClientEvidence::record(const ClientTraffic& totals, bool is_incident) {
   const bool is_busy = !window_.empty() && totals.requests > window_.back().requests;
@@ -79,8 +78,7 @@ void ClientEvidence::record(const ClientTraffic& totals, bool is_incident) {
     const auto lossy = static_cast<double>(totals.lossy[i] - first.lossy[i]);
     const double share = lossy / static_cast<double>(sampled), usual = family.usual_loss.back();
     // Without failed probes, it takes more samples to rule out chance.
-    const bool has_enough =
-        !is_quiet || count_connections(totals, i) - count_connections(first, i) >= kMinQuietConnections;
+    const bool has_enough = !is_quiet || totals.connections(i) - first.connections(i) >= kMinQuietConnections;
     const bool is_lossy = share - family.usual_loss.front() >= kMinLossyExcess;
     if (is_lossy && has_enough) family.connectivity = wire::Connectivity::kClientsLosePackets;
     if (!is_incident) {

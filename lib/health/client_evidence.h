@@ -30,12 +30,14 @@ struct ClientTraffic {
   wire::ByFamily<std::uint64_t> lossy = {};    // those that have retransmitted at least 5 % of it
   std::uint64_t origin_answers = 0, origin_failures = 0;
   std::map<ClientPort, NewConnections> new_connections = {};
-  bool is_probed_by_edges = false;    // true if a probe from another region has just arrived
-  std::uint64_t failed_requests = 0;  // those of `requests` that got 5xx or no whole response
-  std::uint64_t relay_answers = 0;    // to fetches that could not reach the origin directly
+  wire::ByFamily<bool> is_probed_by_edges = {};  // true if a probe from another region has just arrived
+  std::uint64_t failed_requests = 0;             // those of `requests` that got 5xx or no whole response
+  std::uint64_t relay_answers = 0;               // to fetches that could not reach the origin directly
   // Those of `requests` that needed a fetch, and those of them that ended without a whole response.
   std::uint64_t misses = 0, failed_misses = 0;
   bool is_probed_by_serving_edge = false;  // true if the sender of a recent probe serves its usual clients
+
+  std::uint64_t connections(std::size_t family) const;  // on all ports
 };
 
 enum class Isolation : std::uint8_t {

@@ -6,13 +6,17 @@
 namespace meridian::health {
 
 void IngressMonitor::record(const ClientTraffic& totals) {
+  for (std::size_t family = 0; family < families_.size(); ++family)
+    families_[family].record(totals.connections(family), totals.is_probed_by_edges[family]);
+  both_.record(totals.connections(0) + totals.connections(1), std::ranges::max(totals.is_probed_by_edges));
+}
+
+void IngressMonitor::Ingress::record(std::uint64_t total_connections, bool is_probed) {
   constexpr double kUsualPauseChance = 0.01, kFailureChance = 0.001;
-  std::uint64_t connections = 0;
-  for (const auto& [port, each] : totals.new_connections) connections += each.sampled;
-  const bool has_client = connections > std::exchange(connections_, connections);
+  const bool has_client = total_connections > std::exchange(connections_, total_connections);
   arrivals_.record(has_client ? SparseArrivals::Second::kServed : SparseArrivals::Second::kIdle);
   pause_seconds_ = has_client ? 0 : std::min(pause_seconds_ + 1, SparseArrivals::kMaxHistorySeconds);
-  if (totals.is_probed_by_edges) {
+  if (is_probed) {
     state_ = State::kProbed;
   } else if (has_client) {
     state_ = State::kUnknown;

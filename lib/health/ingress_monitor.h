@@ -15,17 +15,29 @@ class IngressMonitor {
   // Call once a second.
   void record(const ClientTraffic& totals);
   // Stays true until a probe or a client arrives.
-  bool is_closed() const { return state_ == State::kClosed; }
+  wire::ByFamily<bool> is_closed() const {
+    return {both_.is_closed() || families_[0].is_closed(), both_.is_closed() || families_[1].is_closed()};
+  }
 
  private:
-  enum class State : std::uint8_t { kUnknown, kProbed, kSuspect, kClosed };
-  // ClientTraffic::is_probed_by_edges outlasts the last probe by this time.
-  static constexpr int kProbeEvidenceSeconds = 3;
+  class Ingress {
+   public:
+    void record(std::uint64_t total_connections, bool is_probed);
+    bool is_closed() const { return state_ == State::kClosed; }
 
-  SparseArrivals arrivals_;  // of all ports
-  std::uint64_t connections_ = 0;
-  int pause_seconds_ = 0;  // in kSuspect, only those since the last probe
-  State state_ = State::kUnknown;
+   private:
+    enum class State : std::uint8_t { kUnknown, kProbed, kSuspect, kClosed };
+    // ClientTraffic::is_probed_by_edges outlasts the last probe by this time.
+    static constexpr int kProbeEvidenceSeconds = 3;
+
+    SparseArrivals arrivals_;  // of all ports
+    std::uint64_t connections_ = 0;
+    int pause_seconds_ = 0;  // in kSuspect, only those since the last probe
+    State state_ = State::kUnknown;
+  };
+
+  wire::ByFamily<Ingress> families_;
+  Ingress both_;  // has more clients, so that a shorter pause is significant
 };
 
 }  // namespace meridian::health

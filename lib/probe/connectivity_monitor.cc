@@ -223,11 +223,12 @@ void ConnectivityMonitor::update() {
                                   origins_.references().empty() &&
                                   has_never_reached_others(regions, network.location);
   if (was_always_cut_off) network.connectivity.fill(Connectivity::kIsolated);
+  const bool is_probed_by_edges = std::ranges::max(traffic.is_probed_by_edges);
   health::Isolation isolation = health::Isolation::kNone;
   if (std::ranges::max(network.connectivity) == Connectivity::kIsolated) {
     if (!is_one_location_lost(origins_, regions)) isolation = health::Isolation::kIsolated;
     const bool is_probed = traffic.is_probed_by_serving_edge ||
-                           (isolation == health::Isolation::kIsolated && traffic.is_probed_by_edges);
+                           (isolation == health::Isolation::kIsolated && is_probed_by_edges);
     // A lossy path passes some probes in each direction, whichever end is at fault.
     const bool is_one_way = is_probed && is_cut_off(regions, network.location, true);
     if (clients_.do_clients_suffer() || has_lost_several_regions(regions) || is_one_way ||
@@ -236,7 +237,7 @@ void ConnectivityMonitor::update() {
       isolation = health::Isolation::kOwnFault;
   }
   if (is_cut_off(regions, network.location, isolation != health::Isolation::kNone)) parts_.cut_off();
-  const bool has_lost_egress = traffic.is_probed_by_edges && has_lost_several_regions(regions);
+  const bool has_lost_egress = is_probed_by_edges && has_lost_several_regions(regions);
   // Satisfied clients do not outweigh lost origins: outgoing connections can fail alone.
   for (std::size_t family = 0; family < network.connectivity.size(); ++family) {
     Connectivity& rating = network.connectivity[family];

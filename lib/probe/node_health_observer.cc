@@ -42,11 +42,15 @@ std::vector<wire::PortPaths> served_ports(const std::string& region,
   return {};
 }
 
-bool are_edges_closed(const std::string& region,
+bool are_edges_closed(const std::string& region, std::size_t family,
                       const std::vector<GossipingHealthObserver::NodeReport>& edges) {
-  return served_ports(region, edges).empty() && std::ranges::any_of(edges, [&](const auto& each) {
+  const auto is_served = [family](const wire::PortPaths& port) {
+    return health::are_served(port.paths[family]);
+  };
+  return std::ranges::none_of(served_ports(region, edges), is_served) &&
+         std::ranges::any_of(edges, [&](const auto& each) {
            return each.member.region == region && each.age_ms <= kReachableWithinMs && each.view.network &&
-                  each.view.network->is_closed;
+                  each.view.network->is_closed[family];
          });
 }
 
@@ -80,7 +84,7 @@ Result<void> GossipingHealthObserver::open_gossip_socket(const SocketAddress& li
                                   : view.network->location.value_or("");
       const std::vector<NodeReport> edges = collect_edge_reports();
       if (withheld_.contains(own)) view.network->client_ports = served_ports(own, edges);
-      view.network->is_closed = are_edges_closed(own, edges);
+      view.network->is_closed = {are_edges_closed(own, 0, edges), are_edges_closed(own, 1, edges)};
     }
     return view;
   };

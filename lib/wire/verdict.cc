@@ -23,6 +23,7 @@ constexpr std::array<std::string_view, 4> kConnectivities = {"clients-lose-packe
                                                              "good"};
 constexpr ByFamily<std::string_view> kFamilyKeys = {"ipv4", "ipv6"};
 constexpr ByFamily<std::string_view> kAddressKeys = {"address", "address6"};
+constexpr ByFamily<std::string_view> kClosedKeys = {"closed4", "closed6"};
 
 template <class Value, class Names>
 void write_by_family(const ByFamily<Value>& values, const Names& names, JsonWriter& to) {
@@ -222,7 +223,8 @@ void write(const ObserverHealthReport& view, JsonWriter& to) {
     write_by_family(view.network->connectivity, kConnectivities, to);
     if (view.network->location) to.key("location").string(*view.network->location);
     if (view.network->is_served_by_relays) to.key("relayed").boolean(true);
-    if (view.network->is_closed) to.key("closed").boolean(true);
+    if (const ByFamily<bool> is_closed = view.network->is_closed; is_closed[0] || is_closed[1])
+      to.key(is_closed[0] && is_closed[1] ? "closed" : kClosedKeys[is_closed[0] ? 0 : 1]).boolean(true);
     write_port_paths("clients", view.network->client_ports, to);
     for (std::size_t i = 0; i < kAddressKeys.size(); ++i) {
       const std::string& address = view.network->client_addresses[i];
@@ -245,7 +247,8 @@ Result<ObserverHealthReport> parse_health_view(const Json& json) {
   if (fields.has_member(kFamilyKeys[0])) {
     view.network = ObserverNetwork{read_by_family<Connectivity>(fields, kConnectivities)};
     view.network->is_served_by_relays = fields.read_bool_or("relayed", false);
-    view.network->is_closed = fields.read_bool_or("closed", false);
+    for (std::size_t i = 0; i < kClosedKeys.size(); ++i)
+      view.network->is_closed[i] = fields.read_bool_or(kClosedKeys[i], fields.read_bool_or("closed", false));
     if (fields.has_member("clients")) view.network->client_ports = read_port_paths(fields, "clients");
     for (std::size_t i = 0; i < kAddressKeys.size(); ++i)
       view.network->client_addresses[i] = fields.read_string_or(kAddressKeys[i], "", kMaxHostBytes);

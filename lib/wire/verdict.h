@@ -72,7 +72,7 @@ struct ObserverNetwork {
   bool is_served_by_relays = false;  // true if other regions fetch for an edge that has lost the origins
   // True if nothing reaches the edge from outside; see health::IngressMonitor. A name server says this of the
   // edges beside it.
-  bool is_closed = false;
+  ByFamily<bool> is_closed = {};
   bool operator==(const ObserverNetwork&) const = default;
 };
 

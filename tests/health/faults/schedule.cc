@@ -118,8 +118,9 @@ Schedule draw_schedule(std::uint64_t seed) {
   schedule.fleet = draw_topology(dice);
   schedule.is_quiet = sim::Dice(seed, "traffic").percent(30);
   schedule.has_hits = sim::Dice(seed, "cache").percent(50);
-  schedule.fleet.has_origin_network = schedule.fleet.place_of(schedule.fleet.origin) < schedule.fleet.regions &&
-                                      sim::Dice(seed, "origin network").percent(50);
+  schedule.fleet.has_origin_network =
+      schedule.fleet.place_of(schedule.fleet.origin) < schedule.fleet.regions &&
+      sim::Dice(seed, "origin network").percent(50);
   std::int64_t at_ms = Schedule::kWarmMs + draw_time_ms(dice, 250, 1000);
   for (int left = dice.percent(60) ? 2 : 1; left > 0; --left) {
     if (dice.percent(65)) {

@@ -92,7 +92,8 @@ std::string Topology::describe() const {
 std::string Topology::ip_of(HostId host, Family family) const {
   std::array<char, 24> digits{};
   std::to_chars(digits.data(), &digits.back(), host + 1, family == Family::kIpv4 ? 10 : 16);
-  const std::string network = std::to_string((has_origin_network && host == origin ? kCloud : place_of(host)) + 1);
+  const std::string network =
+      std::to_string((has_origin_network && host == origin ? kCloud : place_of(host)) + 1);
   return (family == Family::kIpv4 ? "198.19." + network + "." : "2001:db8:" + network + "::") + digits.data();
 }
 

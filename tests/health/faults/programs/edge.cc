@@ -15,8 +15,8 @@ class Edge final : public Program {
  public:
   Edge(Environment& environment, HostId host, sim::Machine& machine) : Program(environment, host, machine) {
     for (const HostId node : fleet_.control_nodes) links_.push_back({.flow = {host, node, kControlPort}});
-    network_.listener(host).respond = [this](const Flow&, std::string_view request) {
-      return respond(request);
+    network_.listener(host).respond = [this](const Flow& flow, std::string_view request) {
+      return respond(flow.family, request);
     };
     tick_.arm(machine.dice().between(1, kReportIntervalMs));
     const ProgramState state = network_.truth().state_of(host);
@@ -50,7 +50,7 @@ class Edge final : public Program {
     bool will_succeed = false, has_succeeded = false;
   };
 
-  std::string respond(std::string_view request) {
+  std::string respond(Family family, std::string_view request) {
     const auto response = [](const std::string& status, const std::string& fields,
                              const std::string& body = "") {
       return "HTTP/1.1 " + status + "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n" + fields +
@@ -63,9 +63,10 @@ class Edge final : public Program {
       constexpr std::string_view kAgentField = "User-Agent: ";
       const std::string_view agent = request.substr(request.find(kAgentField) + kAgentField.size());
       if (probe::is_probe_from_other_region(target, agent)) {
-        observed_until_ms_ = network_.now_ms() + 3000;
+        const std::int64_t until_ms = network_.now_ms() + 3000;
+        observed_until_ms_[static_cast<std::size_t>(family)] = until_ms;
         if (agent.find(probe::kServingObserverMark) != std::string_view::npos)
-          observer_serves_until_ms_ = observed_until_ms_;
+          observer_serves_until_ms_ = until_ms;
       }
       condition.is_stranded = observer_.isolation() == health::Isolation::kOwnFault;
       condition.is_detached = std::ranges::none_of(links_, &ControlLink::has_succeeded);
@@ -216,23 +217,25 @@ class Edge final : public Program {
   wire::EdgeHealthHeader condition_;
   std::string view_;
   health::ClientTraffic traffic_;
-  std::int64_t observed_until_ms_ = 0, observer_serves_until_ms_ = 0, failing_until_ms_ = 0;
+  wire::ByFamily<std::int64_t> observed_until_ms_ = {};
+  std::int64_t observer_serves_until_ms_ = 0, failing_until_ms_ = 0;
   Timer tick_{*loop_, [this] { tick(); }};
   Timer report_soon_{*loop_, [this] { send_reports(); }};
-  probe::ObserverThread observer_{{.program = "meridian-edge",
-                                   .self = machine_.name(),
-                                   .lost_requests = nullptr,
-                                   .changed = [this] { report_soon_.arm(10); },
-                                   .logger = logger(),
-                                   .loop = &*loop_,
-                                   .client_traffic =
-                                       [this] {
-                                         traffic_.is_probed_by_edges = network_.now_ms() < observed_until_ms_;
-                                         traffic_.is_probed_by_serving_edge =
-                                             network_.now_ms() < observer_serves_until_ms_;
-                                         return traffic_;
-                                       },
-                                   .on_public_view = [this](const std::string& line) { view_ = line; }}};
+  probe::ObserverThread observer_{
+      {.program = "meridian-edge",
+       .self = machine_.name(),
+       .lost_requests = nullptr,
+       .changed = [this] { report_soon_.arm(10); },
+       .logger = logger(),
+       .loop = &*loop_,
+       .client_traffic =
+           [this] {
+             traffic_.is_probed_by_edges = {network_.now_ms() < observed_until_ms_[0],
+                                            network_.now_ms() < observed_until_ms_[1]};
+             traffic_.is_probed_by_serving_edge = network_.now_ms() < observer_serves_until_ms_;
+             return traffic_;
+           },
+       .on_public_view = [this](const std::string& line) { view_ = line; }}};
 };
 
 }  // namespace
