@@ -127,7 +127,8 @@ TEST(GeneratedFaults, CacheHitsDoNotHideFailingMisses) {
 
 TEST(GeneratedFaults, ClientsKeepTheirHitsIfTheOriginsRegionIsClosed) {
   EXPECT_EQ(search({.from = 610'000'000, .schedules = 20, .accepts = has_only_hits_left}), 0U);
-  for (const std::uint64_t seed : {610'059'523U, 610'063'758U, 615'017'993U, 615'040'662U, 620'003'497U})
+  for (const std::uint64_t seed :
+       {610'032'847U, 610'059'523U, 610'063'758U, 615'017'993U, 615'040'662U, 620'003'497U, 890'000'264U})
     EXPECT_EQ(search({.from = seed, .schedules = 1}), 0U);
 }
 
