@@ -22,7 +22,8 @@ FailoverDrill::FailoverDrill(EventLoop& loop, Options parts)
   record_.further_faults = options_.further_faults;
   for (const FurtherFault& further : options_.further_faults) {
     if (const auto region = options_.load.topology->find_region(further.region);
-        region && *region != options_.load.region)
+        region && *region != options_.load.region &&
+        std::ranges::count(record_.further_regions, *region) == 0)
       record_.further_regions.push_back(*region);
   }
   record_.clients = options_.clients;

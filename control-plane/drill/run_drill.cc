@@ -52,7 +52,8 @@ Result<void> check_possible(const LabDeployment::Region& region, Fault fault) {
   }
   if (names.empty() || fault == Fault::kNetwork) return {};
   return refused("--kind " + std::string(name_of(fault)) + " is not possible in " + region.name +
-                 " of this lab; possible are: " + names);
+                 " of this lab" + (fault == Fault::kExpiredCertificate ? " without --https" : "") +
+                 "; possible are: " + names);
 }
 
 // Returns true if the fault can affect clients of other regions.
@@ -78,7 +79,7 @@ bool has_unaffected_name_server(const LabDeployment& setup, const DrillMeasureme
 Result<std::optional<config::FailureDrillBudget>> read_budget(const DrillOptions& plan) {
   if (plan.budget_file.empty()) return std::optional<config::FailureDrillBudget>();
   const Result<config::FailureDrillBudget> read = config::load_drill_budget(plan.budget_file);
-  if (!read) return Failure(read.error());
+  if (!read) return refused(read.error().context);
   return std::optional(*read);
 }
 
@@ -129,6 +130,18 @@ Result<http::ServerEndpoint> server_at(const std::string& url) {
   return http::parse_server_url(url, std::move(tls));
 }
 
+// Returns why a run in which the limit held does not show that it holds for the fault, or "".
+std::string_view why_untested(const DrillLimitResult& limit, const DrillReportData& report,
+                              bool is_cut_short) {
+  if (is_cut_short) return "the drill was interrupted";
+  if (!report.diagnosis) return {};
+  const FaultEvidence& evidence = report.diagnosis->evidence;
+  if (!evidence.lab_warnings.empty()) return "a fault had no effect";
+  // A blackout that only the end of the fault has ended could have lasted for any time.
+  const bool is_blackout = limit.limit_key == "blackout" || limit.limit_key == "new.blackout";
+  return is_blackout && !evidence.has_recovered ? "requests still failed when the fault ended" : "";
+}
+
 Result<DrillResult> run_and_report(const DrillScenario& scene, const DrillOptions& plan,
                                    const ApiClientFactory& open_fleet, bool has_colours) {
   const CpuPressure pressure;
@@ -139,7 +152,8 @@ Result<DrillResult> run_and_report(const DrillScenario& scene, const DrillOption
     FaultEvidence evidence = collect_evidence(scene.world, seen->record, report.events);
     evidence.limit_us = max_failover_time_ms(*scene.setup, scene.fault, plan.timeout_ms) * 1000;
     evidence.affected_share = evidence.last_failure_us > 0 ? report.harm.users : 0;
-    evidence.verdict = std::move(seen->verdict);
+    evidence.verdict =
+        seen->verdicts[evidence.further_cause ? evidence.further_cause->region : evidence.region];
     evidence.problems = std::move(seen->problems);
     evidence.lab_warnings = std::move(seen->lab_warnings);
     evidence.findings = judge_by_clients(
@@ -151,20 +165,21 @@ Result<DrillResult> run_and_report(const DrillScenario& scene, const DrillOption
       report.notes.emplace_back(
           "Lab: this machine was overloaded, which can cause slow answers and needless failovers.");
   }
-  // A blackout that only the end of the fault has ended could have lasted for any time.
-  const bool is_blackout_open = report.diagnosis && !report.diagnosis->evidence.has_recovered;
-  const bool is_cut_short = seen->was_interrupted && scene.runs_in_lab();
+  DrillResult outcome;
   for (DrillLimitResult& finding : report.budget_checks) {
-    const bool is_open =
-        is_blackout_open && (finding.limit_key == "blackout" || finding.limit_key == "new.blackout");
-    if (!finding.is_exceeded && (is_cut_short || is_open)) finding.is_unproven = true;
-  }
-  DrillResult outcome{to_text(report, has_colours), to_json(report), to_html(report), {}};
-  for (const DrillLimitResult& finding : report.budget_checks) {
-    if (finding.is_exceeded)
+    if (finding.is_exceeded) {
       outcome.exceeded_limits.push_back(finding.limit_key + ": " + finding.result_text);
+    } else if (const std::string_view why =
+                   why_untested(finding, report, seen->was_interrupted && scene.runs_in_lab());
+               !why.empty()) {
+      finding.is_unproven = true;
+      finding.result_text.append("; ").append(why);
+      outcome.why_incomplete = why;
+    }
   }
-  outcome.inconclusive = is_cut_short && scene.budget ? 1 : 0;
+  outcome.text = to_text(report, has_colours);
+  outcome.json = to_json(report);
+  outcome.html = to_html(report);
   return outcome;
 }
 

@@ -14,7 +14,7 @@ struct DrillResult {
   std::string text;  // plain-text report for a terminal
   std::string json, html;
   std::vector<std::string> exceeded_limits;  // one message per exceeded budget limit
-  std::size_t inconclusive = 0;              // number of failures without a result
+  std::string why_incomplete = {};           // empty if the drill has judged all that it was asked to
 };
 
 // Runs a drill in a lab, and prints its progress to standard error.

@@ -91,14 +91,18 @@ Result<DrillObservations> run_drill_scenario(const DrillScenario& scenario, cons
   }
   // Fetch the observers' health votes while the fault lasts. The log records votes only together with a
   // verdict, but the diagnosis needs them most when no verdict was reached.
+  observations.verdicts.try_emplace(plan.region);
+  for (const FurtherFault& further : plan.further_faults) observations.verdicts.try_emplace(further.region);
   Timer read_votes(**loop, [&] {
-    fleet->run_async(
-        [region = plan.region](const ApiRequestFn& call_api) {
-          return fetch_region_health_verdict(call_api, region);
-        },
-        [&observations](const Result<wire::RegionHealthVerdict>& verdict) {
-          if (verdict) observations.verdict = *verdict;
-        });
+    for (auto& entry : observations.verdicts) {
+      fleet->run_async(
+          [region = entry.first](const ApiRequestFn& call_api) {
+            return fetch_region_health_verdict(call_api, region);
+          },
+          [&entry](const Result<wire::RegionHealthVerdict>& verdict) {
+            if (verdict) entry.second = *verdict;
+          });
+    }
     fleet->run_async(&fetch_problem_kinds, [&observations](const Result<std::vector<std::string>>& kinds) {
       if (kinds) observations.problems = *kinds;
     });

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -36,8 +37,8 @@ struct DrillScenario {
 struct DrillObservations {
   DrillMeasurements record;
   DrillReportInputs report_inputs;
-  // The region's health near the end of the fault; see FaultEvidence::verdict.
-  std::optional<wire::RegionHealthVerdict> verdict;
+  // The health of the faulty regions near the end of the fault; see FaultEvidence::verdict.
+  std::map<std::string, std::optional<wire::RegionHealthVerdict>> verdicts;
   std::vector<std::string> problems;  // see FaultEvidence::problems
   std::vector<std::string> lab_warnings;
   bool was_interrupted = false;

@@ -12,7 +12,6 @@
 #include "control-plane/cli/client/login.h"
 #include "control-plane/cli/output/output.h"
 #include "control-plane/drill/all/drill_all.h"
-#include "control-plane/drill/report/number_format.h"
 
 namespace meridian::cli {
 namespace {
@@ -57,6 +56,8 @@ Result<void> run_drill(const CliOptions& options) {
     return make_user_error("--network and --with are for labs: add --fleet, --world or --lab");
   if (!options.drill.log_file.empty() && !options.drill.is_lab_drill())
     return make_user_error("--log is for labs: add --fleet, --world or --lab");
+  if (!options.drill.json_file.empty() && options.drill.json_file == options.drill.html_file)
+    return make_user_error("--json and --html name the same file");
   for (const std::string& file : {options.drill.json_file, options.drill.html_file}) {
     if (auto has_place = check_writable(file); !has_place) return has_place;
   }
@@ -68,11 +69,9 @@ Result<void> run_drill(const CliOptions& options) {
   print(options.json ? outcome->json : outcome->text);
   if (auto written = write_report(options.drill.json_file, outcome->json); !written) return written;
   if (auto written = write_report(options.drill.html_file, outcome->html); !written) return written;
-  if (outcome->exceeded_limits.empty() && outcome->inconclusive > 0) {
+  if (outcome->exceeded_limits.empty() && !outcome->why_incomplete.empty())
     return fail(ErrorCode::kIo, ErrorSource::kOperator,
-                "the drill is incomplete: " +
-                    drill::format_count_with_noun(outcome->inconclusive, "failure") + " without a result");
-  }
+                "the drill is incomplete: " + outcome->why_incomplete);
   if (outcome->exceeded_limits.empty()) return {};
   std::string text;
   for (const std::string& limit : outcome->exceeded_limits)

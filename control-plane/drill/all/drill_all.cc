@@ -72,7 +72,7 @@ Result<DrillResult> run_all_drills(const DrillOptions& plan, bool has_colours) {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "this drill needs --fleet FILE or --world FILE");
   if (!plan.budget_file.empty()) {
     if (const auto budget = config::load_drill_budget(plan.budget_file); !budget)
-      return Failure(budget.error());
+      return fail(ErrorCode::kInvalid, ErrorSource::kOperator, budget.error().context);
   }
   Result<LabDeployment> setup = inspect_lab_deployment(plan.own_lab);
   if (!setup) return Failure(setup.error());
@@ -109,8 +109,9 @@ Result<DrillResult> run_all_drills(const DrillOptions& plan, bool has_colours) {
     if (trial.grade == TrialGrade::kFailed)
       outcome.exceeded_limits.push_back(trial.name() + ": " + trial.reasons.front());
   }
-  outcome.inconclusive = overview.count_trials_with_grade(TrialGrade::kInconclusive) +
-                         overview.count_trials_with_grade(TrialGrade::kNotRun);
+  const std::size_t open = overview.count_trials_with_grade(TrialGrade::kInconclusive) +
+                           overview.count_trials_with_grade(TrialGrade::kNotRun);
+  if (open > 0) outcome.why_incomplete = format_count_with_noun(open, "failure") + " without a result";
   return outcome;
 }
 

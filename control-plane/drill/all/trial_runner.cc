@@ -93,7 +93,6 @@ void TrialRunner::run_trial(FailureTrial& trial) {
 }
 
 Result<std::string> TrialRunner::run_drill_process(const std::string& lab, const FailureTrial& trial) {
-  constexpr int kOverBudget = 6;
   const ChildOutputCapture output, errors;
   std::vector<std::string> words = trial_arguments(plan_, trial);
   words.insert(words.begin(), {"/proc/self/exe", "--output", "json"});
@@ -117,8 +116,8 @@ Result<std::string> TrialRunner::run_drill_process(const std::string& lab, const
   }
   int status = 0;
   ::waitpid(pid, &status, 0);
-  if (WIFEXITED(status) && (WEXITSTATUS(status) == 0 || WEXITSTATUS(status) == kOverBudget))
-    return output.text();
+  // The exit status judges the budget, which grade_trial() does from the report.
+  if (std::string report = output.text(); WIFEXITED(status) && !report.empty()) return report;
   constexpr std::string_view kPrefix = "meridian: ";
   const std::string said = errors.text();
   const std::size_t at = said.rfind(kPrefix);

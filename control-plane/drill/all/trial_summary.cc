@@ -16,6 +16,8 @@ std::string hurt_time_text(std::int64_t hurt_us, const FaultEvidence& seen) {
                                                                               : format_duration_us(hurt_us);
 }
 
+bool is_without_effect(const FailureCause& cause) { return cause.label == kNoEffectLabel; }
+
 template <class Same>
 void add_advice(std::vector<FailureCauseWithTrials>& all, const FailureCause& cause,
                 const FailureTrial& trial, Same is_same) {
@@ -77,9 +79,11 @@ std::vector<FailureCauseWithTrials> improvement_suggestions(const TrialSummary& 
   std::vector<FailureCauseWithTrials> all;
   for (const FailureTrial& trial : summary.trials) {
     if (trial.grade != TrialGrade::kPassed) continue;
-    for (const FailureCause& cause : trial.diagnosis.causes)
+    for (const FailureCause& cause : trial.diagnosis.causes) {
+      if (is_without_effect(cause)) continue;
       add_advice(all, cause, trial,
                  [&](const FailureCauseWithTrials& each) { return each.cause.label == cause.label; });
+    }
   }
   return all;
 }
@@ -94,6 +98,12 @@ std::string summary_headline(const TrialSummary& summary) {
     if (summary.count_trials_with_grade(grade) > 0)
       text += std::string(" ") + words + format_count(summary.count_trials_with_grade(grade)) + ".";
   };
+  const auto idle =
+      static_cast<std::uint64_t>(std::ranges::count_if(summary.trials, [](const FailureTrial& each) {
+        return each.grade == TrialGrade::kPassed &&
+               std::ranges::any_of(each.diagnosis.causes, is_without_effect);
+      }));
+  if (idle > 0) text += " In " + format_count(idle) + " of them, a fault had no effect.";
   add(TrialGrade::kFailed, "Over budget: ");
   add(TrialGrade::kInconclusive, "Not judged: ");
   add(TrialGrade::kNotRun, "Not run, because of an interrupt: ");

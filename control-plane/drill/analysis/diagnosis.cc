@@ -6,6 +6,7 @@
 
 #include "control-plane/drill/environment/lab_deployment.h"
 #include "control-plane/drill/report/number_format.h"
+#include "lib/wire/problem_catalogue.h"
 
 namespace meridian::drill {
 namespace {
@@ -25,10 +26,12 @@ class CauseFinder {
       if (flaw) found.push_back(*flaw);
     }
     if (found.empty() && evidence_.last_failure_us > 0) {
-      if (evidence_.false_recoveries > 0)
-        found.push_back(unstable_verdict());
-      else
-        found.push_back(evidence_.has_recovered ? delay() : no_failover());
+      FaultEvidence last = evidence_;
+      if (const std::optional<FurtherFault>& further = evidence_.further_cause) {
+        last.region = further->region;
+        last.fault = parse_fault(further->fault).value_or(Fault::kNetwork);
+      }
+      found.push_back(CauseFinder(setup_, last).explain_failed_requests());
     }
     for (const std::optional<FailureCause>& cause :
          {missed_move(), other_sites(), origins_of_other_sites()}) {
@@ -36,7 +39,7 @@ class CauseFinder {
     }
     std::stable_partition(found.begin(), found.end(), [](const FailureCause& each) { return each.is_flaw; });
     for (const std::string& warning : evidence_.lab_warnings)
-      found.push_back({"fault without effect", warning, "", "This run says nothing about that fault."});
+      found.push_back({kNoEffectLabel, warning, "", "This run says nothing about that fault."});
     if (std::optional<FailureCause> shortage = detect_failover_capacity_gap(setup_, name_);
         shortage && loses_region()) {
       // Mention the capacity shortage without failing this drill. `meridian drill all` reports capacity in a
@@ -169,6 +172,21 @@ class CauseFinder {
                         "Run a name server in another region: `steering.name_servers`.", true};
   }
 
+  FailureCause explain_failed_requests() const {
+    if (evidence_.false_recoveries > 0) return unstable_verdict();
+    return evidence_.has_recovered ? delay() : no_failover();
+  }
+
+  // Returns the time of the fleet's first reaction, unless it came too late to have ended any error. Name
+  // servers can react without a verdict.
+  std::optional<std::int64_t> detection_us() const {
+    const std::int64_t first_us =
+        std::min(evidence_.verdict_us.value_or(INT64_MAX), evidence_.answer_us.value_or(INT64_MAX));
+    // A request that began before the reaction may have been rescued by it.
+    constexpr std::int64_t kRescueUs = 3 * kSecondUs;
+    return first_us <= evidence_.last_failure_us + kRescueUs ? std::optional(first_us) : std::nullopt;
+  }
+
   FailureCause unstable_verdict() const {
     return {"unstable verdict",
             "The fleet found the fault, but declared " + name_ + " up again " +
@@ -179,8 +197,8 @@ class CauseFinder {
 
   // Returns the cause of a slow failover, in which the errors stopped before the fault ended.
   FailureCause delay() const {
-    const std::string end =
-        "The last request failed after " + format_duration_us(evidence_.last_failure_us) + ".";
+    const std::string end = "The last request of a client that honours the TTL failed after " +
+                            format_duration_us(evidence_.last_failure_us) + ".";
     if (evidence_.fails_elsewhere || evidence_.fault == Fault::kOrigin503 ||
         evidence_.fault == Fault::kOriginCut) {
       return {"fetches rerouted",
@@ -190,21 +208,22 @@ class CauseFinder {
                   (setup_.has_origin_checks ? " or `health_check.interval`" : ", or a `health_check`,") +
                   " lets edges give up on an origin sooner."};
     }
-    if (is_partial_network_fault(evidence_.fault) && !evidence_.verdict_us && !evidence_.answer_us) {
+    const std::optional<std::int64_t> detected_us = detection_us();
+    if (is_partial_network_fault(evidence_.fault) && !detected_us) {
       return {
           "ended without failover", "The errors ended while the clients stayed in " + name_ + ". " + end,
           "upstream.connect_timeout",
           "If cache misses failed, a lower `upstream.connect_timeout` lets edges try another path sooner."};
     }
     std::string why;
-    if (evidence_.verdict_us) why = "Detection took " + format_duration_us(*evidence_.verdict_us) + ". ";
+    if (detected_us) why = "Detection took " + format_duration_us(*detected_us) + ". ";
     why += "Resolvers keep an answer for up to " + format_duration_us(setup_.ttl_ms * 1000) + ". " + end;
     // Clients leave failing addresses at once.
     if (evidence_.verdict && is_ill() && evidence_.verdict->faults.empty()) {
       return {"gradual move", name_ + " was ill, and lost a quarter of its clients in each TTL. " + why,
               "steering.ttl", "A lower `steering.ttl` moves clients sooner."};
     }
-    if (evidence_.verdict_us.value_or(0) > setup_.ttl_ms * 1000) {
+    if (detected_us.value_or(0) > setup_.ttl_ms * 1000) {
       return {"detection time", why, "health.timeout",
               "A lower `health.timeout` or `health.fall` detects the fault sooner."};
     }
@@ -230,6 +249,10 @@ class CauseFinder {
     if (evidence_.last_outcome == RequestOutcome::kNoAddress) {
       return {"no DNS answers", "Resolvers got no address for the site from the remaining name servers.",
               "steering.name_servers", "Run name servers in more regions: `steering.name_servers`."};
+    }
+    if (evidence_.is_everywhere && evidence_.findings.missed_move.empty()) {
+      return {"fault in every region", "Every region had a fault, and none served these clients well.", "",
+              "No failover helps against that."};
     }
     const LabDeployment::Region* const region = setup_.find_region(name_);
     if (evidence_.fault == Fault::kEdgeHang && evidence_.verdict_us && region != nullptr &&
@@ -268,7 +291,11 @@ class CauseFinder {
       return {"DNS answers disagree",
               verdict + " and DNS answers changed after " + format_duration_us(*evidence_.answer_us) +
                   ", but some still led to " + name_ + ".",
-              "steering.name_servers", "Check that every name server reaches a control node and its peers."};
+              "steering.name_servers",
+              region != nullptr && region->has_name_server
+                  ? "A name server that is cut off with " + name_ +
+                        " may not know whose fault that is. Run the name servers outside the regions."
+                  : "Check that every name server reaches a control node and its peers."};
     }
     if (!setup_.has_outside_name_server && is_only(&LabDeployment::Region::has_name_server)) {
       return {"single DNS region",
@@ -317,6 +344,18 @@ class CauseFinder {
       return vote.state != wire::RegionHealthState::kUp;
     };
     const auto down = std::find_if(votes.begin(), votes.end(), is_down);
+    const bool is_reported = std::ranges::any_of(evidence_.problems, [](const std::string& kind) {
+      return kind == wire::describe_problem(wire::ProblemKind::kRegionInDoubt).name ||
+             kind == wire::describe_problem(wire::ProblemKind::kTrafficVanished).name;
+    });
+    if (down == votes.end() && is_reported) {
+      return {"only clients fail",
+              start + "its observers were served, so the fault could lie in the clients' own networks. " +
+                  "It reported its doubt.",
+              "observe",
+              "Run an observer in the network of these clients, or alert on the doubt and use "
+              "`meridian region drain`."};
+    }
     if (down == votes.end()) {
       return {"fault not detected",
               start + (votes.empty() ? "no observer voted." : "every observer found it up."), "health",

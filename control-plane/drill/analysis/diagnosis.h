@@ -38,7 +38,11 @@ struct FaultEvidence {
   // failure.
   // The most frequent outcome among the last failed requests.
   RequestOutcome last_outcome = RequestOutcome::kGood;
-  bool fails_elsewhere = false;  // true if most failed requests went to regions without the fault
+  bool fails_elsewhere = false;  // true if most failed requests went to regions without a fault
+  bool is_everywhere = false;    // true if there are several regions, and each has a fault
+
+  // Set if most of them went to the region of a further fault. The times and verdicts below are then its own.
+  std::optional<FurtherFault> further_cause;
 
   // Time of the first health verdict on the region or one of its addresses.
   std::optional<std::int64_t> verdict_us;
@@ -57,6 +61,8 @@ struct FaultEvidence {
 
 // The label of the cause for ClientOracleFindings::missed_move.
 inline constexpr const char* kMissedMoveLabel = "another region could serve";
+// The label of the causes for FaultEvidence::lab_warnings.
+inline constexpr const char* kNoEffectLabel = "fault without effect";
 
 struct FailureCause {
   std::string label;    // short label for tables, such as "single origin region"

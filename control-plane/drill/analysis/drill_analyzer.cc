@@ -264,8 +264,9 @@ ClientImpactStats DrillAnalyzer::impact_stats(const std::function<bool(std::size
 }
 
 // Returns the time from the fault until the hit ratio was back near `share_before`, or nullopt if it never
-// was. Works in one-second steps, ignoring steps with too few responses.
-std::optional<std::int64_t> DrillAnalyzer::hit_ratio_recovery_us(double share_before) const {
+// was. Ignores steps with too few responses, and differences that chance explains.
+std::optional<std::int64_t> DrillAnalyzer::hit_ratio_recovery_us(double share_before,
+                                                                 std::int64_t step_us) const {
   constexpr double kAsGoodAs = 0.05;
   constexpr std::size_t kMinAnswers = 10;
   struct Step {
@@ -273,21 +274,24 @@ std::optional<std::int64_t> DrillAnalyzer::hit_ratio_recovery_us(double share_be
     std::size_t hits = 0;
   };
   std::vector<Step> steps(
-      static_cast<std::size_t>((record_.end_us - record_.fault_us + kSecondUs - 1) / kSecondUs));
+      static_cast<std::size_t>((record_.end_us - record_.fault_us + step_us - 1) / step_us));
   for (const RequestSample& sample : record_.samples) {
     if (!sample.succeeded() || sample.is_copy || sample.planned_us < record_.fault_us) continue;
-    const auto at = static_cast<std::size_t>((sample.planned_us - record_.fault_us) / kSecondUs);
+    const auto at = static_cast<std::size_t>((sample.planned_us - record_.fault_us) / step_us);
     if (at >= steps.size()) continue;
     ++steps[at].answers;
     steps[at].hits += sample.is_hit ? 1 : 0;
   }
-  std::size_t cold = 0;  // seconds from the start of the fault until the hit ratio recovered
+  std::size_t cold = 0;  // steps from the start of the fault until the hit ratio recovered
   for (std::size_t i = 0; i < steps.size(); ++i) {
-    const double share = static_cast<double>(steps[i].hits) / static_cast<double>(steps[i].answers);
-    if (steps[i].answers >= kMinAnswers && share < share_before - kAsGoodAs) cold = i + 1;
+    if (steps[i].answers < kMinAnswers) continue;
+    const auto answers = static_cast<double>(steps[i].answers);
+    const double by_chance = 3 * std::sqrt(share_before * (1 - share_before) / answers);
+    if (static_cast<double>(steps[i].hits) / answers < share_before - std::max(kAsGoodAs, by_chance))
+      cold = i + 1;
   }
   if (cold == steps.size()) return std::nullopt;
-  return static_cast<std::int64_t>(cold) * kSecondUs;
+  return static_cast<std::int64_t>(cold) * step_us;
 }
 
 CacheEffectiveness DrillAnalyzer::cache_effectiveness() const {
@@ -310,7 +314,10 @@ CacheEffectiveness DrillAnalyzer::cache_effectiveness() const {
       warmth.origin_requests_per_s[phase] = loads[phase].requests / loads[phase].seconds;
   }
   if (record_.fault_us == INT64_MAX) return warmth;
-  if (warmth.hit_share[0]) warmth.warm_after_us = hit_ratio_recovery_us(*warmth.hit_share[0]);
+  // All clients request the uncacheable objects in the same turns, so a step must span several turns.
+  warmth.warm_step_us = std::max(kSecondUs, 10 * record_.interval_us);
+  if (warmth.hit_share[0])
+    warmth.warm_after_us = hit_ratio_recovery_us(*warmth.hit_share[0], warmth.warm_step_us);
   if (loads[0].seconds <= 0) return warmth;
   // Assume at least one request before the fault, to avoid dividing by zero.
   const double before_per_s = std::max(loads[0].requests, 1.0) / loads[0].seconds;

@@ -83,6 +83,7 @@ struct CacheEffectiveness {
   // Time from the start of the fault until the cache hit ratio recovered and stayed recovered. 0 if it never
   // fell; nullopt if it did not recover or is unknown.
   std::optional<std::int64_t> warm_after_us;
+  std::int64_t warm_step_us = 10 * kSecondUs;  // the resolution of that time
   // Origin request rate during or after the fault, whichever is higher, as a multiple of the rate before it.
   std::optional<double> origin_factor;
 };
@@ -108,7 +109,7 @@ class DrillAnalyzer {
  private:
   std::optional<ClientRegionChange> first_region_change(std::size_t client) const;
   std::int64_t longest_blackout_us(std::size_t client) const;
-  std::optional<std::int64_t> hit_ratio_recovery_us(double share_before) const;
+  std::optional<std::int64_t> hit_ratio_recovery_us(double share_before, std::int64_t step_us) const;
 
   const DrillMeasurements& record_;
   std::vector<std::vector<RequestSample>> by_client_;

@@ -1,6 +1,7 @@
 #include "control-plane/drill/analysis/evidence.h"
 
 #include <algorithm>
+#include <map>
 
 namespace meridian::drill {
 namespace {
@@ -37,16 +38,25 @@ std::int64_t time_to_last_us(const FailedSamples& failed, const DrillMeasurement
   return std::max<std::int64_t>(failed.back()->planned_us - record.fault_us, 0) + record.interval_us;
 }
 
-void describe_last_failures(const FailedSamples& failed, const DrillMeasurements& record, FaultEvidence& to) {
+// Returns the faulty region in which most of the last requests failed.
+std::size_t describe_last_failures(const FailedSamples& failed, const DrillMeasurements& record,
+                                   FaultEvidence& to) {
   std::array<std::size_t, kRequestOutcomes.size()> ends{};
-  std::size_t here = 0, elsewhere = 0;
+  std::map<std::size_t, std::size_t> by_region;
+  std::size_t located = 0;
   for (const RequestSample* sample : failed) {
     if (sample->planned_us < failed.back()->planned_us - kFailureGapUs) continue;
     ++ends[static_cast<std::size_t>(sample->outcome)];
-    if (sample->sent_to != kNoRegion) ++(sample->sent_to == record.region ? here : elsewhere);
+    if (sample->sent_to != kNoRegion) ++located, ++by_region[sample->sent_to];
   }
   to.last_outcome = static_cast<RequestOutcome>(std::max_element(ends.begin(), ends.end()) - ends.begin());
-  to.fails_elsewhere = elsewhere > here;
+  std::size_t worst = record.region, with_fault = by_region[worst];
+  for (const std::size_t region : record.further_regions) {
+    with_fault += by_region[region];
+    if (by_region[region] > by_region[worst]) worst = region;
+  }
+  to.fails_elsewhere = located > 2 * with_fault;
+  return worst;
 }
 
 }  // namespace
@@ -72,7 +82,11 @@ FaultEvidence collect_evidence(const DrillTopology& world, const DrillMeasuremen
   evidence.stale_last_failure_us = std::min(time_to_last_us(stale, record), evidence.fault_us);
   evidence.has_recovered = failed.empty() || evidence.fault_us - evidence.last_failure_us >
                                                  std::min(kFailureGapUs, evidence.fault_us / 4);
-  if (!failed.empty()) describe_last_failures(failed, record, evidence);
+  const std::string& region = world.regions[describe_last_failures(failed, record, evidence)].name;
+  if (region != evidence.region)
+    evidence.further_cause = *std::ranges::find(record.further_faults, region, &FurtherFault::region);
+  const std::size_t faulty = 1 + record.further_regions.size();
+  evidence.is_everywhere = faulty > 1 && faulty == world.regions.size();
   const auto first = [&](std::string_view what, const std::string& start) -> std::optional<std::int64_t> {
     for (const TimelineEvent& event : events) {
       const std::int64_t at_us = event.at_us - record.fault_us;
@@ -81,15 +95,14 @@ FaultEvidence collect_evidence(const DrillTopology& world, const DrillMeasuremen
     }
     return std::nullopt;
   };
-  evidence.verdict_us = first("verdict", evidence.region + " is ");
+  evidence.verdict_us = first("verdict", region + " is ");
   for (const TimelineEvent& event : events) {
     const std::int64_t at_us = event.at_us - record.fault_us;
     const bool is_later = evidence.verdict_us && at_us > *evidence.verdict_us && at_us < evidence.fault_us;
-    if (is_later && event.what == "verdict" && event.text == evidence.region + " is up")
-      ++evidence.false_recoveries;
+    if (is_later && event.what == "verdict" && event.text == region + " is up") ++evidence.false_recoveries;
   }
   evidence.map_us = first("map", "");
-  evidence.answer_us = first("DNS", "first ");
+  evidence.answer_us = first("DNS", "first answer without " + region + " ");
   return evidence;
 }
 

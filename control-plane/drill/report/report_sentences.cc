@@ -41,11 +41,19 @@ std::string harm_sentence(const UserOutageStats& harm) {
 std::string describe_region_changes(const DrillReportData& report) {
   const std::size_t without_need = report.all.moved_without_need;
   const std::size_t needed = report.all.moved - without_need;
+  const auto late =
+      static_cast<std::size_t>(std::ranges::count_if(report.moves, [&](const ClientRegionChange& each) {
+        return each.was_needed && each.at_us > report.record->heal_us;
+      }));
   std::string text;
   if (report.affected > 0) {
     text = (needed == 0 ? "None" : format_count(needed)) + " of " +
            format_count_with_noun(report.affected, "client") + " of " + report.faulty_regions() +
-           " moved to another region. ";
+           " moved to another region" +
+           (late == 0 ? ""
+                      : (late == needed ? ", but" : ", " + format_count(late) + " of them") +
+                            std::string(" only after the fault")) +
+           ". ";
   }
   if (without_need == 0) return text + (text.empty() ? "No client moved." : "No other client moved.");
   return text + format_count_with_noun(without_need, text.empty() ? "client" : "other client") +
@@ -123,8 +131,8 @@ std::vector<std::string> cache_effect_sentences(const DrillReportData& report) {
         ". " +
         (!warmth.warm_after_us ? "The hit ratio had not recovered when the drill ended."
          : *warmth.warm_after_us > 0
-             ? "Back at the previous level after " + format_duration_us(*warmth.warm_after_us) +
-                   (report.is_lab ? " (± 1 s)." : " (± 10 s).")
+             ? "Back at the previous level after " + format_duration_us(*warmth.warm_after_us) + " (± " +
+                   format_duration_us(warmth.warm_step_us) + ")."
              : "Never clearly below the previous level."));
   }
   if (warmth.origin_requests_per_s[0]) {

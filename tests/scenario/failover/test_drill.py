@@ -101,6 +101,12 @@ def test_further_faults_begin_and_end_with_the_first(meridian, small_lab):  # no
     assert small_lab.commands == ["fault delay=1s ap", "fault port=7 eu", "warnings", "heal ap", "heal eu"]
 
 
+def test_wrong_files_are_refused_before_the_drill(meridian, small_lab, tmp_path):  # noqa: F811
+    for options in (["--budget", tmp_path / "missing"], ["--json", tmp_path / "report", "--html", tmp_path / "report"]):
+        done = meridian("drill", "region", "eu", "--kind", "kill", "--lab", small_lab.folder, *QUICK, *options)
+        assert (done.returncode, small_lab.commands) == (1, []), done.stderr
+
+
 def test_ctrl_c_ends_the_fault_and_still_reports(small_lab):
     drill = subprocess.Popen([binary("meridian"), "drill", "region", "eu", "--kind", "kill", "--lab", small_lab.folder, "--before", "2500ms", "--for", "1h",
                               "--path", "/"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)

@@ -80,12 +80,12 @@ def test_a_drawn_failure_is_replayed_by_its_command(tmp_path):
     assert done.stdout.startswith(f"{words[3]} had a network fault ({words[5]}"), done.stderr
 
 
-def drill_region(folder, fleet, *arguments):
+def drill_region(folder, fleet, *arguments, status=0):
     (folder / "fleet.yaml").write_text(fleet)
     done = subprocess.run([binary("meridian"), "drill", "region", *arguments, "--fleet", folder / "fleet.yaml", "--before", "4s", "--after", "1s",
                            "--json", folder / "report.json"], capture_output=True, text=True, timeout=6 * PATIENCE_S)
     in_time("not ready for a drill" not in done.stderr, done.stderr)
-    assert done.returncode == 0, done.stderr
+    assert done.returncode == status, done.stderr
     return " ".join(done.stdout.split())
 
 
@@ -96,6 +96,13 @@ def test_faults_without_effect_and_other_sites_are_named(tmp_path):
     assert "The fault port=81 in eu has matched no packet." in said
     assert "has spared the region's own origin" in said
     assert "Every origin of api is in us." in said
+
+
+@needs_lab
+def test_a_fault_without_effect_proves_no_budget(tmp_path):
+    (tmp_path / "budget.yaml").write_text("blackout: 1h\n")
+    said = drill_region(tmp_path, FLAWED, "us", "--network", "port=81", "--for", "1s", "--budget", tmp_path / "budget.yaml", status=3)
+    assert "unproven blackout" in said and "; a fault had no effect" in said
 
 
 @needs_lab

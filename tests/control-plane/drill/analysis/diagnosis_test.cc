@@ -131,6 +131,39 @@ TEST(DrillDiagnosis, RecoveryIsAttributedToTheLongerOfDetectionAndTtl) {
   EXPECT_EQ(cause_labels(sound_setup(), seen), "detection time, TTL ignored");
 }
 
+TEST(DrillDiagnosis, OnlyAReactionThatPrecedesTheEndOfTheErrorsExplainsIt) {
+  for (const auto reaction : {&FaultEvidence::verdict_us, &FaultEvidence::answer_us}) {
+    FaultEvidence seen = harmless_fault(Fault::kNetwork);
+    seen.*reaction = 9 * kSecondUs;
+    seen.last_failure_us = 12 * kSecondUs;
+    EXPECT_EQ(cause_labels(sound_setup(), seen), "detection time");
+    seen.last_failure_us = 4 * kSecondUs;
+    EXPECT_EQ(cause_labels(sound_setup(), seen), "ended without failover");
+  }
+}
+
+TEST(DrillDiagnosis, RecommendsNoStricterProbesWhereNoneWouldHelp) {
+  FaultEvidence seen = lasting_errors(Fault::kNetwork);
+  seen.problems = {"region-in-doubt"};
+  EXPECT_EQ(cause_labels(sound_setup(), seen), "only clients fail");
+  seen.is_everywhere = true;
+  EXPECT_EQ(cause_labels(sound_setup(), seen), "fault in every region");
+}
+
+TEST(DrillEvidence, FailuresInTheRegionOfAFurtherFaultAreExplainedByThatFault) {
+  SmallDrill drill;
+  drill.fail_all(1, 10 * kSecondUs, 16 * kSecondUs, RequestOutcome::kServerError);
+  const std::vector<TimelineEvent> events = {{11 * kSecondUs, "verdict", "eu-west is dead"},
+                                             {14 * kSecondUs, "verdict", "ap is ill"}};
+  EXPECT_EQ(cause_labels(sound_setup(), collect_evidence(small_world(), drill.record, events)),
+            "fetches rerouted");
+  drill.record.further_faults = {{"brownout", "ap"}};
+  drill.record.further_regions = {kOther};
+  const FaultEvidence seen = collect_evidence(small_world(), drill.record, events);
+  EXPECT_TRUE(seen.is_everywhere);
+  EXPECT_TRUE(diagnose_failures(sound_setup(), seen).causes.at(0).why.starts_with("Detection took 4 s."));
+}
+
 TEST(DrillDiagnosis, IllRegionIsBlamedOnCapacityOnlyIfThatIsShort) {
   auto setup = sound_setup();
   FaultEvidence seen = lasting_errors(Fault::kBrownout);

@@ -105,6 +105,20 @@ TEST(DrillFigures, CachesAreWarmWhenTheyAnswerAsMuchAsBefore) {
   EXPECT_FALSE(DrillAnalyzer(drill.record).cache_effectiveness().warm_after_us);
 }
 
+TEST(DrillFigures, ASteadyShareOfMissesIsNoColdCacheAtAnyRate) {
+  for (const std::int64_t rate : {1, 2, 3, 7, 10}) {
+    SmallDrill drill;
+    drill.record.interval_us = kSecondUs / rate;
+    drill.record.samples.clear();
+    for (std::int64_t turn = 0; turn < 30 * rate; ++turn) {
+      drill.record.samples.insert(
+          drill.record.samples.end(), 20,
+          {0, 20'000, turn * drill.record.interval_us, kHome, kHome, RequestOutcome::kGood, turn % 5 != 4});
+    }
+    EXPECT_EQ(DrillAnalyzer(drill.record).cache_effectiveness().warm_after_us, 0) << rate;
+  }
+}
+
 TEST(DrillFigures, OriginsAreComparedWithBefore) {
   SmallDrill drill;
   // 10 requests a second, then 30 while the fault lasts. The origin was started again at 25 s.
