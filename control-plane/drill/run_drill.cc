@@ -152,8 +152,7 @@ Result<DrillResult> run_and_report(const DrillScenario& scene, const DrillOption
     FaultEvidence evidence = collect_evidence(scene.world, seen->record, report.events);
     evidence.limit_us = max_failover_time_ms(*scene.setup, scene.fault, plan.timeout_ms) * 1000;
     evidence.affected_share = evidence.last_failure_us > 0 ? report.harm.users : 0;
-    evidence.verdict =
-        seen->verdicts[evidence.further_cause ? evidence.further_cause->region : evidence.region];
+    evidence.verdict = seen->verdicts[evidence.failing_region()];
     evidence.problems = std::move(seen->problems);
     evidence.lab_warnings = std::move(seen->lab_warnings);
     evidence.findings = judge_by_clients(

@@ -57,6 +57,8 @@ struct FaultEvidence {
   std::vector<std::string> problems;  // kinds of the problems that were open at the same time
   ClientOracleFindings findings;
   std::vector<std::string> lab_warnings;  // on faults that have had less effect than their dimensions say
+
+  const std::string& failing_region() const { return further_cause ? further_cause->region : region; }
 };
 
 // The label of the cause for ClientOracleFindings::missed_move.

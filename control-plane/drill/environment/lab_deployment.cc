@@ -132,6 +132,12 @@ LabDeployment::Region region_setup(const wire::Json& world, const wire::Json& js
 
 }  // namespace
 
+bool LabDeployment::is_only(std::string_view region, bool Region::*property) const {
+  return !regions.empty() && std::ranges::all_of(regions, [&](const Region& each) {
+    return each.*property == (each.name == region);
+  });
+}
+
 const LabDeployment::Region* LabDeployment::find_region(std::string_view name) const {
   const auto found =
       std::find_if(regions.begin(), regions.end(), [&](const Region& each) { return each.name == name; });

@@ -59,6 +59,8 @@ struct LabDeployment {
 
   // Returns the region with this name, or nullptr if there is none.
   const Region* find_region(std::string_view name) const;
+  // Returns true if `property` is true for this region, and false for all others.
+  bool is_only(std::string_view region, bool Region::*property) const;
   double total_load() const;  // total planned requests/s of all regions
 };
 
