@@ -44,11 +44,12 @@ std::optional<double> EdgeReports::EdgeStatus::hit_ratio() const {
 
 double EdgeReports::EdgeStatus::requests_per_s() const {
   return rate(samples.front().requests, samples.back().requests,
-              samples.back().now_ms - samples.front().now_ms);
+              samples.back().counted_ms - samples.front().counted_ms);
 }
 
 double EdgeReports::EdgeStatus::errors_per_s() const {
-  return rate(samples.front().errors, samples.back().errors, samples.back().now_ms - samples.front().now_ms);
+  return rate(samples.front().errors, samples.back().errors,
+              samples.back().counted_ms - samples.front().counted_ms);
 }
 
 void EdgeReports::record_status_report(const wire::EdgeStatusReport& report, std::string from,
@@ -59,7 +60,8 @@ void EdgeReports::record_status_report(const wire::EdgeStatusReport& report, std
   // Ignore a report that arrives out of order, with lower counters from the same edge process. After a
   // restart, a lower `applied_seq` can be genuine, for example if the edge's disk holds older state.
   const bool is_same_run = !is_new && known.report.started_ms == report.started_ms;
-  if (is_same_run && report.applied_seq < known.report.applied_seq && report.requests < known.report.requests)
+  if (is_same_run && report.requests < known.report.requests &&
+      (report.applied_seq < known.report.applied_seq || report.sent_ms < known.report.sent_ms))
     return;
   if (!is_new && report.applied_seq < known.report.applied_seq) {
     known.progress.clear();
@@ -78,12 +80,20 @@ void EdgeReports::record_status_report(const wire::EdgeStatusReport& report, std
                            report.hits < known.samples.back().hits ||
                            report.errors < known.samples.back().errors;
   if (counts_anew) known.samples.clear();
-  known.samples.push_back({now_ms, report.requests, report.hits, report.errors});
+  // A report can wait in the network for as long as a partition lasts, so the edge's clock dates its
+  // counters.
+  std::int64_t counted_ms = now_ms;
+  if (!counts_anew && report.sent_ms > known.report.sent_ms) {
+    const std::int64_t last_ms = known.samples.back().counted_ms;
+    counted_ms = last_ms + std::min(now_ms - last_ms, report.sent_ms - known.report.sent_ms);
+  }
+  known.samples.push_back({counted_ms, report.requests, report.hits, report.errors});
   // Merge reports that arrive in a burst into one sample, to bound the number of samples.
   const std::size_t count = known.samples.size();
-  if (count > 2 && now_ms - known.samples[count - 3].now_ms < kWindowMs / 16)
+  if (count > 2 && counted_ms - known.samples[count - 3].counted_ms < kWindowMs / 16)
     known.samples.erase(known.samples.end() - 2);
-  while (known.samples.size() > 2 && known.samples[1].now_ms <= now_ms - kWindowMs) known.samples.pop_front();
+  while (known.samples.size() > 2 && known.samples[1].counted_ms <= counted_ms - kWindowMs)
+    known.samples.pop_front();
   known.report = report;
   known.received_ms = now_ms;
   if (!is_same_run) known.first_received_ms = now_ms;

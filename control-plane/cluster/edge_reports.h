@@ -46,7 +46,7 @@ class EdgeReports {
     std::int64_t wall_ms = 0;
   };
   struct CounterSample {
-    std::int64_t now_ms = 0;
+    std::int64_t counted_ms = 0;  // on this node's monotonic clock
     std::uint64_t requests = 0, hits = 0, errors = 0;
   };
   struct EdgeStatus {

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
+#include <random>
+
 #include "control-plane/cluster/region_totals.h"
 
 namespace meridian::control {
@@ -57,6 +60,31 @@ TEST_F(EdgeReportsTest, WhereAnEdgeIs) {
   EXPECT_EQ(reports_.edge_liveness(drained, now_), Presence::kDraining);
   now_ += 5001;
   EXPECT_EQ(reports_.edge_liveness(edge, now_), Presence::kUnreachable);
+}
+
+TEST_F(EdgeReportsTest, DelayedReportsAndClockStepsHardlyChangeTheRate) {
+  constexpr std::int64_t kRate = 8;
+  std::mt19937 dice(1);
+  for (int round = 0; round < 200; ++round) {
+    const std::string edge = "e" + std::to_string(round);
+    const std::int64_t gap_s = 5 + static_cast<std::int64_t>(dice() % 100);
+    const std::int64_t step_ms = std::array{0, 0, 3'600'000, -3'600'000}[dice() % 4];
+    const auto send = [&](std::int64_t second) {
+      wire::EdgeStatusReport made = report(edge, 1, static_cast<std::uint64_t>(kRate * second));
+      made.sent_ms = kWall + 1000 * second + (second > gap_s + 40 ? step_ms : 0);
+      say(made);
+    };
+    const bool is_overtaken = dice() % 2 == 0;
+    for (std::int64_t second = 0; second < gap_s + 60; ++second, now_ += 1000) {
+      if (second >= 20 && second < 20 + gap_s) continue;
+      if (second == 20 + gap_s && !is_overtaken) send(20);
+      send(second);
+      if (second == 20 + gap_s && is_overtaken) send(20);
+      if (second > 0) {
+        ASSERT_NEAR(reports_.find(edge)->requests_per_s(), kRate, 1) << round << " " << second;
+      }
+    }
+  }
 }
 
 TEST_F(EdgeReportsTest, NewProcessGetsTimeToReadTheLog) {
