@@ -4,7 +4,8 @@
 
 namespace meridian::control {
 
-bool RegionDoubts::has_known_fault(const ObserverReport& observer) const {
+// Returns true if a verdict names a fault that would make the observer's probes fail.
+bool RegionDoubts::is_found_faulty(const ObserverReport& observer) const {
   const auto is_unanswered = [this](const ObserverReport* edge) {
     return std::ranges::any_of(edge->client_addresses,
                                [this](const std::string& each) { return unanswered_.contains(each); });
@@ -15,8 +16,11 @@ bool RegionDoubts::has_known_fault(const ObserverReport& observer) const {
                                  std::ranges::all_of(nearby, [&](const ObserverReport* each) {
                                    return !each->is_edge || is_unanswered(each);
                                  });
-  return dead_.contains(observer.region) || is_unanswered(&observer) || do_all_edges_fail ||
-         is_isolated(observer) || clients_.do_most_suffer(observer.region, {});
+  return dead_.contains(observer.region) || is_unanswered(&observer) || do_all_edges_fail;
+}
+
+bool RegionDoubts::has_known_fault(const ObserverReport& observer) const {
+  return is_found_faulty(observer) || is_isolated(observer) || clients_.do_most_suffer(observer.region, {});
 }
 
 double RegionDoubts::share_with_failures(std::string_view region) const {
@@ -49,11 +53,12 @@ std::string RegionDoubts::find_lack_of_evidence(std::string_view region) const {
 std::string RegionDoubts::find_doubt_in_clients(std::string_view region) const {
   if (const ObserverReport* const edge = clients_.find_lossy_edge(region))
     return edge->observer + ": its own clients lose many more packets than usual";
+  const bool is_abandoned = clients_.at(region, {}) >= wire::PathState::kLossy;
   const bool has_failing_family =
       std::max(clients_.at(region, {0}), clients_.at(region, {1})) >= wire::PathState::kLossy;
   if (!has_failing_family && clients_.failing_ports(region).empty()) return {};
   for (const auto& [report, seen] : reports_.observations_of(region)) {
-    if (seen->shows_failure() && (has_failing_family || !dead_.contains(report->region)))
+    if (seen->shows_failure() && (is_abandoned || !is_found_faulty(*report)))
       return report->observer + ": its probes fail, and clients have stopped arriving";
   }
   return {};

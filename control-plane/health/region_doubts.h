@@ -24,6 +24,7 @@ class RegionDoubts {
   std::string find_doubt_in_clients(std::string_view region) const;
 
  private:
+  bool is_found_faulty(const ObserverReport& observer) const;
   bool has_known_fault(const ObserverReport& observer) const;
 
   const ReportIndex& reports_;

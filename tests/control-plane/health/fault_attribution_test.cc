@@ -116,6 +116,21 @@ TEST(FaultAttribution, AnObserverWithAKnownFaultRaisesNoDoubtAboutARegionThatSer
   }
 }
 
+TEST(FaultAttribution, APauseOfSomeClientsConfirmsNoObserverThatWasFoundFaulty) {
+  for (const wire::PortPaths& paused :
+       {wire::PortPaths{80, {Path::kFailing}}, {80, {Path::kSteady, Path::kFailing}}}) {
+    for (const std::string unanswered : {"198.51.100.1", "198.51.100.2"}) {
+      std::vector reports = {rated_edge("eu", Rating::kGood, {probe_of("us", Path::kFailing)}),
+                             rated_edge("us", Rating::kIsolated, {probe_of("eu", Path::kFailing)})};
+      reports[0].client_ports = {paused, {443, {Path::kSteady}}};
+      reports[0].client_addresses = {"192.0.2.1", "2001:db8::1"};
+      reports[1].client_addresses[0] = "198.51.100.1";
+      EXPECT_EQ(HealthVoteCounter(reports, {}, {unanswered}).tally_votes_on_region("eu").doubt.empty(),
+                unanswered == reports[1].client_addresses[0]);
+    }
+  }
+}
+
 TEST(FaultAttribution, LostProbesRaiseADoubtEvenIfTheyAreTheRegionsFault) {
   for (const Path path : {Path::kSteady, Path::kChanging, Path::kLossy}) {
     wire::HealthObservation seen = probe_of("us", Path::kSteady);
