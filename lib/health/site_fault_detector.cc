@@ -35,8 +35,11 @@ void SiteFaultDetector::compare_with_reference(const ProbeResultHistory& referen
                                                const HealthCheckRules& rules) {
   const unsigned window = failure_window_size(rules);
   if (is_faulty_) {
+    // Sporadic failures are not the address's own if the reference has them too.
+    const bool is_intermittent = results_.may_be_intermittent() && !reference.is_flaky();
+    const unsigned proof = std::max(rules.rise, is_intermittent ? kSuccessesAfterIntermittence : 0);
     is_faulty_ =
-        !results_.all_recent_succeeded(rules.rise) && reference.count_recent_failures(window) < rules.fall;
+        !results_.all_recent_succeeded(proof) && reference.count_recent_failures(window) < rules.fall;
     return;
   }
   const unsigned run = reference.is_flaky() ? kFailuresBesideFlakyReference : 1;

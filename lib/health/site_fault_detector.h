@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -20,6 +21,11 @@ class ProbeResultHistory {
   }
   // Returns true if a failure has followed a success, and fewer than 64 successes have followed that.
   bool is_flaky() const { return successes_to_settle_ > 0; }
+  // Returns false if the failures are one run that is too long for chance.
+  bool may_be_intermittent() const {
+    constexpr int kMinOutage = 10;
+    return std::popcount(failed_ & ~(failed_ >> 1)) > 1 || std::popcount(failed_) < kMinOutage;
+  }
   // Forgets the results, but not is_flaky().
   void clear() { failed_ = size_ = 0; }
 
@@ -41,6 +47,8 @@ class SiteFaultDetector {
   // beside a flaky reference, this many probes must fail in a row. At any error rate, the chance of both runs
   // is below 1 in 200,000.
   static constexpr unsigned kFailuresBesideFlakyReference = 10;
+  // An intermittent fault often lets `rise` probes pass, so this many must pass to end it.
+  static constexpr unsigned kSuccessesAfterIntermittence = 32;
 
   // Records one probe of the site at the address being checked. `failure` is the error text, or empty for a
   // good response.
