@@ -136,7 +136,7 @@ std::string_view why_untested(const DrillLimitResult& limit, const DrillReportDa
   if (is_cut_short) return "the drill was interrupted";
   if (!report.diagnosis) return {};
   const FaultEvidence& evidence = report.diagnosis->evidence;
-  if (!evidence.lab_warnings.empty()) return "a fault had no effect";
+  if (!evidence.lab_warnings.empty()) return "a fault lacked its full effect";
   // A blackout that only the end of the fault has ended could have lasted for any time.
   const bool is_blackout = limit.limit_key == "blackout" || limit.limit_key == "new.blackout";
   return is_blackout && !evidence.has_recovered ? "requests still failed when the fault ended" : "";

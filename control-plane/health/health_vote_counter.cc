@@ -393,7 +393,7 @@ std::vector<HealthVoteCounter::Ballot> HealthVoteCounter::ballots_on_address(
     ballot.is_implied = true;
     for (const wire::AddressFault& fault : *seen.faults) {
       const bool is_wider = fault.site.empty() && fault.state != wire::AddressFaultState::kDraining;
-      // The clients of any port refute that an edge is stranded.
+      // An edge is stranded as a whole, so that vote includes the evidence of the clients on all its ports.
       if ((fault.port != 0 || fault.why == health::kStrandedReason) && fault.port != port) continue;
       if (fault.address != address || !(fault.site == site || (is_wider && ballot.is_implied))) continue;
       ballot = {each, severity_of(fault.state), fault.why};

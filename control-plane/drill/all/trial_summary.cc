@@ -103,7 +103,7 @@ std::string summary_headline(const TrialSummary& summary) {
         return each.grade == TrialGrade::kPassed &&
                std::ranges::any_of(each.diagnosis.causes, is_without_effect);
       }));
-  if (idle > 0) text += " In " + format_count(idle) + " of them, a fault had no effect.";
+  if (idle > 0) text += " In " + format_count(idle) + " of them, a fault lacked its full effect.";
   add(TrialGrade::kFailed, "Over budget: ");
   add(TrialGrade::kInconclusive, "Not judged: ");
   add(TrialGrade::kNotRun, "Not run, because of an interrupt: ");

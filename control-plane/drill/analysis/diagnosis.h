@@ -34,14 +34,15 @@ struct FaultEvidence {
 
   // Time of the last failed request among clients that ignore the DNS TTL.
   std::int64_t stale_last_failure_us = 0;
-  // The next two fields are computed only from the failed requests in the last few seconds before the last
+  // The next three fields are computed only from the failed requests in the last few seconds before the last
   // failure.
   // The most frequent outcome among the last failed requests.
   RequestOutcome last_outcome = RequestOutcome::kGood;
   bool fails_elsewhere = false;  // true if most failed requests went to regions without a fault
-  bool is_everywhere = false;    // true if there are several regions, and each has a fault
+  bool is_everywhere = false;  // true if there are several regions, and each has a fault and failed requests
 
-  // Set if most of them went to the region of a further fault. The times and verdicts below are then its own.
+  // Set if most of the last failed requests went to the region of a further fault. The times and verdicts
+  // below are then about that region.
   std::optional<FurtherFault> further_cause;
 
   // Time of the first health verdict on the region or one of its addresses.

@@ -274,7 +274,7 @@ std::optional<std::int64_t> DrillAnalyzer::hit_ratio_recovery_us(double share_be
     std::size_t hits = 0;
   };
   std::vector<Step> steps(
-      static_cast<std::size_t>((record_.end_us - record_.fault_us + step_us - 1) / step_us));
+      static_cast<std::size_t>(std::max<std::int64_t>((record_.end_us - record_.fault_us) / step_us, 1)));
   for (const RequestSample& sample : record_.samples) {
     if (!sample.succeeded() || sample.is_copy || sample.planned_us < record_.fault_us) continue;
     const auto at = static_cast<std::size_t>((sample.planned_us - record_.fault_us) / step_us);

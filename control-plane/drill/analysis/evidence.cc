@@ -40,7 +40,7 @@ std::int64_t time_to_last_us(const FailedSamples& failed, const DrillMeasurement
 
 // Returns the faulty region in which most of the last requests failed.
 std::size_t describe_last_failures(const FailedSamples& failed, const DrillMeasurements& record,
-                                   FaultEvidence& to) {
+                                   std::size_t regions, FaultEvidence& to) {
   std::array<std::size_t, kRequestOutcomes.size()> ends{};
   std::map<std::size_t, std::size_t> by_region;
   std::size_t located = 0;
@@ -56,6 +56,8 @@ std::size_t describe_last_failures(const FailedSamples& failed, const DrillMeasu
     if (by_region[region] > by_region[worst]) worst = region;
   }
   to.fails_elsewhere = located > 2 * with_fault;
+  to.is_everywhere = regions > 1 && record.further_regions.size() + 1 == regions &&
+                     std::ranges::all_of(by_region, [](const auto& each) { return each.second > 0; });
   return worst;
 }
 
@@ -82,11 +84,10 @@ FaultEvidence collect_evidence(const DrillTopology& world, const DrillMeasuremen
   evidence.stale_last_failure_us = std::min(time_to_last_us(stale, record), evidence.fault_us);
   evidence.has_recovered = failed.empty() || evidence.fault_us - evidence.last_failure_us >
                                                  std::min(kFailureGapUs, evidence.fault_us / 4);
-  const std::string& region = world.regions[describe_last_failures(failed, record, evidence)].name;
+  const std::string& region =
+      world.regions[describe_last_failures(failed, record, world.regions.size(), evidence)].name;
   if (region != evidence.region)
     evidence.further_cause = *std::ranges::find(record.further_faults, region, &FurtherFault::region);
-  const std::size_t faulty = 1 + record.further_regions.size();
-  evidence.is_everywhere = faulty > 1 && faulty == world.regions.size();
   const auto first = [&](std::string_view what, const std::string& start) -> std::optional<std::int64_t> {
     for (const TimelineEvent& event : events) {
       const std::int64_t at_us = event.at_us - record.fault_us;

@@ -103,7 +103,7 @@ class FailoverExplainer {
               "steering.name_servers", "Run name servers in more regions: `steering.name_servers`."};
     }
     if (evidence_.is_everywhere && evidence_.findings.missed_move.empty()) {
-      return {"fault in every region", "Every region had a fault, and none served these clients well.", "",
+      return {"fault in every region", "Every region had a fault, and requests failed in each.", "",
               "No failover helps against that."};
     }
     const LabDeployment::Region* const region = setup_.find_region(name_);
@@ -199,11 +199,11 @@ class FailoverExplainer {
       return kind == wire::describe_problem(wire::ProblemKind::kRegionInDoubt).name ||
              kind == wire::describe_problem(wire::ProblemKind::kTrafficVanished).name;
     });
-    if (down == votes.end() && is_reported) {
-      return {"only clients fail",
-              start + "its observers were served, so the fault could lie in the clients' own networks. " +
-                  "It reported its doubt.",
-              "", "Alert on that problem, and be ready to use `meridian region drain`."};
+    if (down == votes.end() && !votes.empty() && is_reported) {
+      return {
+          "only clients fail",
+          start + "its observers were served, so the fault could lie in the clients' own networks.", "",
+          "Alert on `region-in-doubt` and `traffic-vanished`, and be ready to use `meridian region drain`."};
     }
     if (down == votes.end()) {
       return {"fault not detected",

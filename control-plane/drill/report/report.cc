@@ -39,21 +39,21 @@ void add_failures(const DrillTopology& world, const DrillMeasurements& record,
   for (const RequestSample* const sample : last) add(sample, "last");
 }
 
-// Adds timeline events for when DNS stopped sending clients to the faulty region.
-void add_answers(const DrillTopology& world, const DrillAnalyzer& analyzer,
+// Adds timeline events for when DNS stopped sending clients to a faulty region.
+void add_answers(const DrillTopology& world, const DrillAnalyzer& analyzer, std::size_t faulty,
                  std::vector<TimelineEvent>& events) {
   const DrillMeasurements& record = analyzer.measurements();
-  const std::string& region = world.regions[record.region].name;
+  const std::string& region = world.regions[faulty].name;
   const RequestSample* first_without = nullptr;
   const RequestSample* last_with = nullptr;
   for (std::size_t client = 0; client < record.clients.size(); ++client) {
     if (record.clients[client].kind != ClientKind::kNewConnection ||
-        !analyzer.did_region_serve_before_fault(client, static_cast<std::uint16_t>(record.region)))
+        !analyzer.did_region_serve_before_fault(client, static_cast<std::uint16_t>(faulty)))
       continue;
     for (const RequestSample& sample : analyzer.client_samples(client)) {
       if (sample.sent_to == kNoRegion || record.drill_phase_for_sample(sample) != DrillPhase::kDuring)
         continue;
-      if (sample.sent_to != record.region) {
+      if (sample.sent_to != faulty) {
         if (first_without == nullptr || sample.planned_us < first_without->planned_us)
           first_without = &sample;
       } else if (last_with == nullptr || sample.planned_us > last_with->planned_us) {
@@ -228,7 +228,8 @@ DrillReportData make_drill_report(const DrillTopology& world, const DrillMeasure
   for (const std::vector<std::size_t>& cohort : report.cohorts)
     report.serving_intervals.push_back(find_serving_intervals(analyzer, cohort));
   add_failures(world, record, report.events);
-  add_answers(world, analyzer, report.events);
+  add_answers(world, analyzer, record.region, report.events);
+  for (const std::size_t region : record.further_regions) add_answers(world, analyzer, region, report.events);
   std::stable_sort(report.events.begin(), report.events.end(),
                    [](const TimelineEvent& a, const TimelineEvent& b) { return a.at_us < b.at_us; });
   if (record.fault_us != INT64_MAX) join_maps(report.events, record.fault_us);

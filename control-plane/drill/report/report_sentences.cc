@@ -71,7 +71,7 @@ std::string describe_failover_timing(const DrillReportData& report) {
     });
   };
   const auto verdict = first("verdict", report.region() + " is ");
-  const auto answer = first("DNS", "first ");
+  const auto answer = first("DNS", "first answer without " + report.region() + " ");
   std::string text;
   if (verdict != report.events.end())
     text = "The fleet found after " + format_time_offset(verdict->at_us - fault_us) + " that " +

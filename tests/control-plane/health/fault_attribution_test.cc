@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "control-plane/health/health_hysteresis.h"
+#include "lib/health/fault_reasons.h"
 
 namespace meridian::control {
 namespace {
@@ -128,6 +129,26 @@ TEST(FaultAttribution, APauseOfSomeClientsConfirmsNoObserverThatWasFoundFaulty) 
       EXPECT_EQ(HealthVoteCounter(reports, {}, {unanswered}).tally_votes_on_region("eu").doubt.empty(),
                 unanswered == reports[1].client_addresses[0]);
     }
+  }
+}
+
+TEST(FaultAttribution, TheClientsOfAnyPortRefuteThatAnEdgeIsStranded) {
+  for (const Path clients : {Path::kSteady, Path::kUnknown}) {
+    wire::HealthObservation inside = probe_of("us", Path::kSteady), outside = inside;
+    inside.faults = {
+        {"198.51.100.1", "", wire::AddressFaultState::kFailing, std::string(health::kStrandedReason)}};
+    outside.faults = {{"198.51.100.1", "", wire::AddressFaultState::kFailing, "no answer", 80},
+                      {"198.51.100.1", "", wire::AddressFaultState::kFailing, "no answer"}};
+    outside.paths = {{Path::kLossy}};
+    std::vector reports = {rated_edge("us", Rating::kIsolated, {probe_of("eu", Path::kLossy)}),
+                           rated_edge("us", Rating::kIsolated, {inside}),
+                           rated_edge("eu", Rating::kClientsLosePackets, {outside})};
+    reports[0].client_ports = {{443, {clients}}};
+    reports[0].client_addresses[0] = "198.51.100.1";
+    reports[1].observer = "ns";
+    reports[1].is_edge = false;
+    EXPECT_EQ(HealthVoteCounter(reports).tally_votes_on_region("us").finds_failure(),
+              clients != Path::kSteady);
   }
 }
 

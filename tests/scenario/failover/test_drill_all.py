@@ -102,7 +102,7 @@ def test_faults_without_effect_and_other_sites_are_named(tmp_path):
 def test_a_fault_without_effect_proves_no_budget(tmp_path):
     (tmp_path / "budget.yaml").write_text("blackout: 1h\n")
     said = drill_region(tmp_path, FLAWED, "us", "--network", "port=81", "--for", "1s", "--budget", tmp_path / "budget.yaml", status=3)
-    assert "unproven blackout" in said and "; a fault had no effect" in said
+    assert "unproven blackout" in said and "; a fault lacked its full effect" in said
 
 
 @needs_lab

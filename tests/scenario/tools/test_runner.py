@@ -104,6 +104,14 @@ def test_parallel_jobs_fail_exactly_if_one_of_them_fails(statuses, failures):
     assert subprocess.check_output(["bash", "-c", script], cwd=ROOT, text=True, timeout=2 * PATIENCE_S).count("failed") == failures
 
 
+def test_no_more_parallel_jobs_run_than_allowed(tmp_path):
+    script = f"""source tests/stages/stage.sh; cd {tmp_path}
+                 job() {{ touch $1; seq 1000000 >/dev/null; ls | wc -l; rm $1; }}
+                 in_parallel 2 job {{1..12}}"""
+    counts = subprocess.check_output(["bash", "-c", script], cwd=ROOT, timeout=2 * PATIENCE_S).split()
+    assert len(counts) == 12 and max(map(int, counts)) <= 2
+
+
 def test_a_listed_file_that_is_missing_is_an_error(run, tmp_path):
     next(tmp_path.rglob("test_workers.py")).unlink()
     status, output, _ = run("--part", "tsan")

@@ -145,6 +145,8 @@ TEST(DrillDiagnosis, OnlyAReactionThatPrecedesTheEndOfTheErrorsExplainsIt) {
 TEST(DrillDiagnosis, RecommendsNoStricterProbesWhereNoneWouldHelp) {
   FaultEvidence seen = lasting_errors(Fault::kNetwork);
   seen.problems = {"region-in-doubt"};
+  EXPECT_EQ(cause_labels(sound_setup(), seen), "fault not detected");
+  seen.verdict->votes = {{"us", wire::RegionHealthState::kUp, ""}};
   EXPECT_EQ(cause_labels(sound_setup(), seen), "only clients fail");
   seen.is_everywhere = true;
   EXPECT_EQ(cause_labels(sound_setup(), seen), "fault in every region");
@@ -160,8 +162,10 @@ TEST(DrillEvidence, FailuresInTheRegionOfAFurtherFaultAreExplainedByThatFault) {
   drill.record.further_faults = {{"brownout", "ap"}};
   drill.record.further_regions = {kOther};
   const FaultEvidence seen = collect_evidence(small_world(), drill.record, events);
-  EXPECT_TRUE(seen.is_everywhere);
+  EXPECT_FALSE(seen.is_everywhere);
   EXPECT_TRUE(diagnose_failures(sound_setup(), seen).causes.at(0).why.starts_with("Detection took 4 s."));
+  drill.fail_all(0, 10 * kSecondUs, 16 * kSecondUs, RequestOutcome::kServerError);
+  EXPECT_TRUE(collect_evidence(small_world(), drill.record, events).is_everywhere);
 }
 
 TEST(DrillDiagnosis, IllRegionIsBlamedOnCapacityOnlyIfThatIsShort) {

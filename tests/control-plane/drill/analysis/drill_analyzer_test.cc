@@ -110,10 +110,11 @@ TEST(DrillFigures, ASteadyShareOfMissesIsNoColdCacheAtAnyRate) {
     SmallDrill drill;
     drill.record.interval_us = kSecondUs / rate;
     drill.record.samples.clear();
-    for (std::int64_t turn = 0; turn < 30 * rate; ++turn) {
+    drill.record.end_us = 31 * kSecondUs;
+    for (std::int64_t turn = 0; turn < 31 * rate; ++turn) {
       drill.record.samples.insert(
           drill.record.samples.end(), 20,
-          {0, 20'000, turn * drill.record.interval_us, kHome, kHome, RequestOutcome::kGood, turn % 5 != 4});
+          {0, 20'000, turn * drill.record.interval_us, kHome, kHome, RequestOutcome::kGood, turn % 5 != 0});
     }
     EXPECT_EQ(DrillAnalyzer(drill.record).cache_effectiveness().warm_after_us, 0) << rate;
   }
