@@ -169,6 +169,11 @@ Result<void> check_drain_capacity(const SteeringMap& map, const SteeringSnapshot
                 "no other region may serve the sites that " + std::string(region) + " serves; " +
                     describe_sites_without_region(find_sites_without_region(drained)));
   }
+  if (const std::vector<std::string> sites = find_sites_without_region(now, region);
+      sites != find_sites_without_region(now)) {
+    return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
+                "the other regions fail for a site; " + describe_sites_without_region(sites));
+  }
   const double rest = plan.drain_region(*id);
   constexpr double kNoticed = 0.5;
   if (rest < kNoticed) return {};

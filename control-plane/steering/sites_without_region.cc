@@ -1,24 +1,50 @@
 #include "control-plane/steering/sites_without_region.h"
 
 #include <algorithm>
+#include <set>
+
+#include "lib/health/service_rank.h"
 
 namespace meridian::control::steering {
+namespace {
 
-bool has_serving_region(const SiteClass& sites, const std::vector<Region>& regions) {
+bool fails_at_all_addresses(const Region& region, std::string_view site) {
+  return !site.empty() && !region.addresses.empty() &&
+         std::ranges::all_of(region.addresses, [&](const SocketAddress& each) {
+           return health::rank_address(region.health, region.faults, each.ip(), site) >=
+                  health::ServiceRank::kImpaired;
+         });
+}
+
+}  // namespace
+
+bool has_serving_region(const SiteClass& sites, const std::vector<Region>& regions, std::string_view site) {
   bool has_weight = false, is_available = false;
   for (const Region& region : regions) {
     if (!sites.region_constraint.allows(region.name, region.country)) continue;
     has_weight = has_weight || region.weight > 0;
-    is_available = is_available || (region.health != RegionHealthState::kDead && !region.draining);
+    is_available = is_available || (region.health != RegionHealthState::kDead && !region.draining &&
+                                    !fails_at_all_addresses(region, site));
   }
   return has_weight && is_available;
 }
 
 std::vector<std::string> find_sites_without_region(const SteeringSnapshot& now) {
+  std::set<std::string_view> with_faults;
+  for (const Region& region : now.regions) {
+    for (const wire::AddressFault& fault : region.faults) {
+      if (!fault.site.empty()) with_faults.insert(fault.site);
+    }
+  }
   std::vector<std::string> names;
   for (const SiteClass& each : now.classes) {
-    if (each.sites != nullptr && !has_serving_region(each, now.regions))
-      names.insert(names.end(), each.sites->begin(), each.sites->end());
+    if (each.sites == nullptr) continue;
+    const bool has_region = has_serving_region(each, now.regions);
+    if (has_region && with_faults.empty()) continue;
+    for (const std::string& site : *each.sites) {
+      if (!has_region || (with_faults.contains(site) && !has_serving_region(each, now.regions, site)))
+        names.push_back(site);
+    }
   }
   std::sort(names.begin(), names.end());
   return names;

@@ -9,8 +9,10 @@
 namespace meridian::control::steering {
 
 // Returns true if a region that may serve these sites is neither dead nor draining. A region with the weight
-// 0 counts only as the standby of one with a weight.
-bool has_serving_region(const SiteClass& sites, const std::vector<Region>& regions);
+// 0 counts only as the standby of one with a weight. Given one `site` of the class, that must also work
+// there.
+bool has_serving_region(const SiteClass& sites, const std::vector<Region>& regions,
+                        std::string_view site = {});
 
 // Returns the sorted names of the sites that have no serving region. The steering map does not show them,
 // because it keeps their clients where they are.

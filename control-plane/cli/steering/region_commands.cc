@@ -229,7 +229,7 @@ Result<void> drain_region(ApiSession& session, const CliOptions& options) {
                      : options.region + " drains " +
                            (until.empty() ? "until `meridian region restore " + options.region + "`"
                                           : "until " + until + " UTC") +
-                           "; `meridian map show` shows where its clients go\n");
+                           "; `meridian map show` shows where its clients go, which takes up to four TTLs\n");
   if (options.force && !options.json) print(describe_sites_left_behind(session, options.region));
   warn_of_silent_name_servers(session, "drain", "run `meridian-dns --drain " + options.region + "` there");
   return {};

@@ -288,5 +288,27 @@ TEST(CheckDrain, RefusesTheOnlyRegionOfASite) {
   EXPECT_THAT(refused.error().context, HasSubstr("no other region may serve"));
 }
 
+TEST(CheckDrain, RefusesTheLastRegionInWhichASiteWorks) {
+  for (unsigned failing = 0; failing < 64; ++failing) {  // one bit for each of two addresses of each region
+    SteeringSnapshot fleet = three_regions();
+    fleet.classes[0].sites =
+        std::make_shared<const std::vector<std::string>>(std::vector<std::string>{"api", "shop"});
+    for (unsigned bit = 0; bit < 6; ++bit) {
+      Region& region = fleet.regions[bit / 2];
+      const std::string address = "192.0.2." + std::to_string(bit + 1);
+      region.addresses.resize(2);
+      region.addresses[bit % 2] = *SocketAddress::from_ip(address, 0);
+      if ((failing >> bit & 1) != 0)
+        region.faults.push_back({address, "shop", wire::AddressFaultState::kFailing});
+    }
+    const auto checked =
+        check_drain_capacity(compute_next_steering_map(SteeringMap(), fleet), fleet, fleet.regions[0].name);
+    ASSERT_EQ(!checked, failing >> 2 == 15 && failing != 63) << failing;
+    if (!checked) {
+      EXPECT_THAT(checked.error().context, HasSubstr("1 site would have no region: shop"));
+    }
+  }
+}
+
 }  // namespace
 }  // namespace meridian::control::steering
