@@ -21,6 +21,15 @@ wire::PathState clients_at(const RegionSituation::Ports& ports, health::ClientPo
 
 }  // namespace
 
+bool RegionSituation::is_cleared() const {
+  bool has_served = false, has_failing = false;
+  for (const auto& [port, clients] : client_ports) {
+    has_served = has_served || health::are_served(clients);
+    has_failing = has_failing || clients >= wire::PathState::kLossy;
+  }
+  return is_up && is_serving && !is_voted_ill && (doubt.empty() || (has_served && !has_failing));
+}
+
 bool RegionTrafficProblems::Episode::update_and_confirm(bool is_present, std::int64_t now_ms) {
   if (now_ms > last_ms + kConfirmMs) first_ms = now_ms;
   if (is_present) last_ms = now_ms;

@@ -33,6 +33,9 @@ struct RegionSituation {
   double failed_observer_share = 0;  // see VoteTally
   health::HealthCheckRules rules = {};
   std::set<std::string> faulty_addresses = {};  // by its verdict, for any site
+
+  // Returns true if the votes, or the region's own clients, overrule an edge that cannot connect to it.
+  bool is_cleared() const;
 };
 
 // Finds the problems of regions that move no client: doubts, vanished traffic and overload. The caller

@@ -127,7 +127,7 @@ std::vector<FleetProblem> ProblemMonitor::detect_problems(std::vector<ReportingE
   append(region_traffic_.detect(situations, evaluated_ms_));
   std::set<std::string> cleared;
   for (const RegionSituation& each : situations) {
-    if (each.is_up && each.is_serving && !each.is_voted_ill && each.doubt.empty()) cleared.insert(each.name);
+    if (each.is_cleared()) cleared.insert(each.name);
   }
   if (memory_ != nullptr) memory_->add_problems(found);
   if (restored) found.push_back(*std::move(restored));

@@ -191,5 +191,18 @@ TEST_F(RegionTrafficProblemsTest, ASaturatedSurvivorIsListed) {
   EXPECT_EQ(problems_after(7), "region-ill us;region-over-capacity us;");
 }
 
+TEST(RegionSituation, ServedClientsClearARegionDespiteADoubt) {
+  using enum wire::PathState;
+  for (const wire::PathState http : {kUnknown, kSteady, kFailing}) {
+    for (const wire::PathState https : {kUnknown, kSteady, kFailing}) {
+      RegionSituation region{.name = "us", .doubt = "eu-1: no answer"};
+      region.client_ports = {{{80, 0}, http}, {{443, 0}, https}};
+      EXPECT_EQ(region.is_cleared(), std::max(http, https) == kSteady);
+      region.is_serving = false;
+      EXPECT_FALSE(region.is_cleared());
+    }
+  }
+}
+
 }  // namespace
 }  // namespace meridian::control
