@@ -26,7 +26,8 @@ class ProcessorShare {
  private:
   friend class WorkTimer;
 #ifdef MERIDIAN_SANITIZED
-  static constexpr std::int64_t kFreeUs = 5000;
+  // This must be well below the time that a whole work budget takes on a fast machine.
+  static constexpr std::int64_t kFreeUs = 1500;
 #else
   static constexpr std::int64_t kFreeUs = 250;
 #endif
