@@ -87,6 +87,7 @@ class WorkerTest : public ::testing::Test {
     SsdOptions ssd = meridian::test::small_options("disk", SsdIo::kThreads);
     ssd.size_bytes = ssd_bytes;
     ssd.chunk_bytes = chunk_bytes;
+    if (!has_disk_timeouts) ssd.read_timeout_ms = ssd.stall_timeout_ms = 3'600'000;
     ssd.max_object_share = 1;
     ssd.disk = &disk;
     ssd.clock = &clock;
@@ -154,6 +155,7 @@ class WorkerTest : public ::testing::Test {
   std::string site;
   std::uint64_t ssd_bytes = 64 << 20;
   std::uint64_t chunk_bytes = 32 << 10;
+  bool has_disk_timeouts = true;  // false if the test advances the clock while the disk thread may still read
   meridian::test::SharedClock clock;
   meridian::test::FaultDisk disk;
   std::unique_ptr<EventLoop> loop = EventLoop::create(clock).value();

@@ -78,14 +78,24 @@ class StalledSources : public WorkerTest {
     const std::size_t at = text.find("\n" + metric + " ");
     return at == std::string::npos ? 0 : std::stod(text.substr(at + metric.size() + 2));
   }
-  // Time passes until so many clients have been found to take nothing.
-  bool let_go(double of) {
+  template <class Condition>
+  bool advance_clock_until(const Condition& is_done) {
     int turn = 0;
     return drive([&] {
       if (++turn % 200 != 0) return false;
       clock.advance_ms(100);
-      return count("meridian_edge_stalled_total") >= of;
+      return is_done();
     });
+  }
+  // Time passes until so many clients have been found to take nothing.
+  bool let_go(double of) {
+    return advance_clock_until([&] { return count("meridian_edge_stalled_total") >= of; });
+  }
+  // A cancelled read keeps its buffer until the disk thread has finished it. If the disk is slow, a client
+  // can also get further data after it has stalled once, and then only its next stall frees the buffers.
+  bool frees_read_buffers() {
+    const auto are_free = [&] { return tier().used_read_buffer_bytes() == 0; };
+    return are_free() || advance_clock_until(are_free);
   }
   bool gets(MemoryClient& late, std::string_view all) {
     late.reads(true);
@@ -114,6 +124,7 @@ class StalledSources : public WorkerTest {
 };
 
 TEST_F(StalledSources, ABodyOfUnknownLengthOnItsWayToTheDisk) {
+  has_disk_timeouts = false;
   is_chunked = true;
   start();
   const auto slow = stalled("/film");
@@ -127,14 +138,14 @@ TEST_F(StalledSources, ABodyOfUnknownLengthOnItsWayToTheDisk) {
     turns(3);
     slow->reads(false);
     ASSERT_TRUE(let_go(before + 1));
-    // A cancelled read keeps its buffer until the disk thread has finished it.
-    EXPECT_TRUE(drive([&] { return tier().used_read_buffer_bytes() == 0; }));
+    EXPECT_TRUE(frees_read_buffers());
   }
   EXPECT_TRUE(gets_chunks(*slow)) << slow->body().size();
   EXPECT_EQ(asked.size(), 1U);
 }
 
 TEST_F(StalledSources, SeveralRangesOfABodyOnTheDisk) {
+  has_disk_timeouts = false;
   start();
   const auto first = client();
   first->ask("/film");
@@ -149,7 +160,7 @@ TEST_F(StalledSources, SeveralRangesOfABodyOnTheDisk) {
   ranges += '\n';
   const auto slow = stalled("/film", ranges);
   ASSERT_TRUE(let_go(1));
-  EXPECT_TRUE(drive([&] { return tier().used_read_buffer_bytes() == 0; }));
+  EXPECT_TRUE(frees_read_buffers());
   slow->reads(true);
   ASSERT_TRUE(drive([&] { return slow->body().ends_with("--\r\n"); }));
   for (std::size_t i = 0; i < 12; ++i) {
