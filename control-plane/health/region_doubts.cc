@@ -53,12 +53,18 @@ std::string RegionDoubts::find_lack_of_evidence(std::string_view region) const {
 std::string RegionDoubts::find_doubt_in_clients(std::string_view region) const {
   if (const ObserverReport* const edge = clients_.find_lossy_edge(region))
     return edge->observer + ": its own clients lose many more packets than usual";
-  const bool is_abandoned = clients_.at(region, {}) >= wire::PathState::kLossy;
+  const ClientPorts ports = clients_.by_port(region);
   const bool has_failing_family =
       std::max(clients_.at(region, {0}), clients_.at(region, {1})) >= wire::PathState::kLossy;
   if (!has_failing_family && clients_.failing_ports(region).empty()) return {};
   for (const auto& [report, seen] : reports_.observations_of(region)) {
-    if (seen->shows_failure() && (is_abandoned || !is_found_faulty(*report)))
+    // A faulty observer counts only if the whole region has lost the clients of a port on which it fails.
+    const bool is_confirmed = std::ranges::any_of(ports, [probes = seen](const auto& each) {
+      return each.second >= wire::PathState::kLossy &&
+             path_state(*probes, {each.first.family, each.first.port}) > wire::PathState::kSteady;
+    });
+    if (seen->shows_failure() &&
+        (is_confirmed || clients_.at(region, {}) >= wire::PathState::kLossy || !is_found_faulty(*report)))
       return report->observer + ": its probes fail, and clients have stopped arriving";
   }
   return {};

@@ -117,17 +117,20 @@ TEST(FaultAttribution, AnObserverWithAKnownFaultRaisesNoDoubtAboutARegionThatSer
   }
 }
 
-TEST(FaultAttribution, APauseOfSomeClientsConfirmsNoObserverThatWasFoundFaulty) {
-  for (const wire::PortPaths& paused :
-       {wire::PortPaths{80, {Path::kFailing}}, {80, {Path::kSteady, Path::kFailing}}}) {
-    for (const std::string unanswered : {"198.51.100.1", "198.51.100.2"}) {
-      std::vector reports = {rated_edge("eu", Rating::kGood, {probe_of("us", Path::kFailing)}),
+TEST(FaultAttribution, OnlyAPortThatTheWholeRegionHasLostConfirmsAnObserverThatWasFoundFaulty) {
+  for (const std::size_t paused_family : {0U, 1U}) {
+    for (const bool is_served_nearby : {false, true}) {
+      std::vector reports = {rated_edge("eu", Rating::kGood, {}), rated_edge("eu", Rating::kGood, {}),
                              rated_edge("us", Rating::kIsolated, {probe_of("eu", Path::kFailing)})};
-      reports[0].client_ports = {paused, {443, {Path::kSteady}}};
+      reports[0].client_ports = reports[1].client_ports = {{80}, {443, {Path::kSteady}}};
+      reports[0].client_ports[0].paths[paused_family] = Path::kFailing;
+      if (is_served_nearby) reports[1].client_ports[0].paths[paused_family] = Path::kSteady;
       reports[0].client_addresses = {"192.0.2.1", "2001:db8::1"};
-      reports[1].client_addresses[0] = "198.51.100.1";
-      EXPECT_EQ(HealthVoteCounter(reports, {}, {unanswered}).tally_votes_on_region("eu").doubt.empty(),
-                unanswered == reports[1].client_addresses[0]);
+      reports[1].observer = "eu-2";
+      reports[2].client_addresses[0] = "198.51.100.1";
+      // Only the probes by IPv4 fail.
+      EXPECT_EQ(HealthVoteCounter(reports, {}, {"198.51.100.1"}).tally_votes_on_region("eu").doubt.empty(),
+                paused_family == 1 || is_served_nearby);
     }
   }
 }
