@@ -90,6 +90,16 @@ bool is_lost_region(const health::RegionProbeResults& region) {
   });
 }
 
+// Returns true if the path to some address neither works nor fails steadily.
+bool loses_some_probes(ProbedRegions regions) {
+  return std::ranges::any_of(regions, [](const health::RegionProbeResults& region) {
+    return std::ranges::any_of(region.addresses, [](const health::AddressProbeResults& each) {
+      const wire::PathState path = each.probes->path().state();
+      return path == wire::PathState::kChanging || path == wire::PathState::kLossy;
+    });
+  });
+}
+
 bool refuses_probes(const health::RegionProbeResults& region) {
   return std::ranges::all_of(region.addresses,
                              [](const auto& each) { return each.probes->was_last_failure_refusal(); });
@@ -230,7 +240,7 @@ void ConnectivityMonitor::update() {
     const bool is_probed = traffic.is_probed_by_serving_edge ||
                            (isolation == health::Isolation::kIsolated && is_probed_by_edges);
     // A lossy path passes some probes in each direction, whichever end is at fault.
-    const bool is_one_way = is_probed && is_cut_off(regions, network.location, true);
+    const bool is_one_way = is_probed && !loses_some_probes(regions);
     if (clients_.do_clients_suffer() || has_lost_several_regions(regions) || is_one_way ||
         (has_never_reached_others(regions, network.location) && parts_.client_traffic &&
          traffic.requests == 0))

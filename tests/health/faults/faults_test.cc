@@ -156,7 +156,7 @@ TEST(GeneratedFaults, SchedulesThatFoundBugsPass) {
         100244556U, 100005066U, 100061681U, 100090033U, 100113239U, 100172637U, 313002U,    90014531U})
     EXPECT_EQ(search({.from = seed, .schedules = 1, .draw = draw_schedule_without_hits}), 0U);
   for (const std::uint64_t seed : {430009089U, 720005976U, 750000164U, 400038427U, 760002839U, 770007856U,
-                                   850003061U, 940006075U, 941008838U})
+                                   850003061U, 940006075U, 941005644U, 941008838U})
     EXPECT_EQ(search({.from = seed, .schedules = 1}), 0U);
 }
 
