@@ -3,6 +3,7 @@
 #include <map>
 
 #include "lib/base/aead.h"
+#include "lib/base/clock.h"
 #include "lib/wire/parameters.h"
 #include "tests/control-plane/store/etcd_servers.h"
 #include "tests/control-plane/store/store_test.h"
@@ -141,9 +142,10 @@ TEST_F(EtcdFailures, ALeaseThatIsNotKeptPassesOnAndItsEpochIsFenced) {
   ASSERT_TRUE(first) << first.error().context;
   const LogHead at{0, first->epoch, 1};
   EXPECT_EQ(append(old_leader, at, entries_after(at, 1)).status, AppendStatus::kAppended);
-  // Nobody keeps it; each refusal takes a round to three servers.
+  // Nobody renews the lease, so it expires.
+  const std::int64_t give_up_ms = system_clock().mono_ms() + kPatienceMs;
   Result<Lease> second = acquire(new_leader, "node-2");
-  for (int i = 0; i < 5000 && !second; ++i) second = acquire(new_leader, "node-2");
+  while (!second && system_clock().mono_ms() < give_up_ms) second = acquire(new_leader, "node-2");
   ASSERT_TRUE(second) << second.error().context;
   EXPECT_GT(second->epoch, first->epoch);
   const LogHead stale{1, first->epoch, 1};
