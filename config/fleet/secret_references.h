@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +19,9 @@ namespace meridian::config {
 std::string secret_placeholder(std::string_view name);
 // Returns the name in a placeholder, or "" if `text` is not a placeholder.
 std::string_view secret_of_placeholder(std::string_view text);
+
+// Returns the value of a secret, or nullopt if it is unavailable.
+using SecretLookup = std::function<std::optional<std::string>(const std::string& name)>;
 
 struct SecretReference {
   enum class Use : std::uint8_t {

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,8 +16,7 @@ namespace meridian::config {
 class SecretValueChecker {
  public:
   struct Options {
-    // Returns the value of a secret, or nullopt if it is unavailable.
-    std::function<std::optional<std::string>(const std::string& name)> find_value;
+    SecretLookup find_value;
     // True on an edge, which has the files that the configuration names beside its secrets.
     bool reads_files = false;
     // If set, certificates and revocation lists must be valid at this time.

@@ -4,9 +4,12 @@
 #include <set>
 #include <utility>
 
+#include "config/fleet/certificate_coverage.h"
 #include "config/fleet/recent_fleet_configs.h"
 #include "config/fleet/secret_value_checker.h"
+#include "control-plane/problems/fleet_problem.h"
 #include "lib/base/clock.h"
+#include "lib/net/x509/certificate_summary.h"
 
 namespace meridian::control {
 namespace {
@@ -22,21 +25,18 @@ std::vector<const wire::FleetConfigVersion*> running_versions_with_secrets(const
   return versions;
 }
 
-// Returns nullopt if this release cannot parse the version.
-std::optional<std::vector<config::SecretReference>> secret_references_of(
-    const wire::FleetConfigVersion& version) {
+// Returns nullptr if this release cannot parse the version.
+std::shared_ptr<const config::FleetConfig> document_of(const wire::FleetConfigVersion& version) {
   config::Warnings unread;
-  const auto document = config::parse_shared_fleet_config(*version.text, "document", unread);
-  if (!document) return std::nullopt;
-  return config::find_secret_references(**document);
+  return config::parse_shared_fleet_config(*version.text, "document", unread).value_or(nullptr);
 }
 
 std::set<config::SecretValueChecker::UseKey> running_secret_uses(const ConfigHistory& history) {
   std::set<config::SecretValueChecker::UseKey> uses;
   for (const wire::FleetConfigVersion* const version : running_versions_with_secrets(history)) {
-    const auto references = secret_references_of(*version);
-    if (!references) continue;
-    for (const config::SecretReference& reference : *references)
+    const auto document = document_of(*version);
+    if (document == nullptr) continue;
+    for (const config::SecretReference& reference : config::find_secret_references(*document))
       uses.insert(config::SecretValueChecker::key_of(reference));
   }
   return uses;
@@ -52,7 +52,7 @@ std::optional<std::string> decrypt_secret(const std::string& name, const SecretS
 }
 
 // Returns advice if the reference is one half of a certificate and key that cannot change in one step.
-std::string_view advice_on_split_key_pair(const config::SecretReference& reference) {
+const char* advice_on_split_key_pair(const config::SecretReference& reference) {
   using enum config::SecretReference::Use;
   if ((reference.use != kCertificate && reference.use != kPrivateKey) ||
       config::secret_of_placeholder(reference.partner) == reference.name)
@@ -101,16 +101,34 @@ bool may_have_changed_secrets(const ConfigVersion& version, const SecretState& s
 
 std::optional<ApiResponse> check_new_secret_value(const std::string& name, const std::string& value,
                                                   const ClusterState& state, const SecretCipher& cipher) {
+  const auto find_old_value = [&](const std::string& wanted) {
+    return decrypt_secret(wanted, state.secrets(), &cipher);
+  };
   const auto find_value = [&](const std::string& wanted) {
-    return wanted == name ? std::optional(value) : decrypt_secret(wanted, state.secrets(), &cipher);
+    return wanted == name ? std::optional(value) : find_old_value(wanted);
+  };
+  const auto refuse = [&](const std::string& reason) {
+    return problem_response(422, "unusable-secret",
+                            "The secret \"" + name + "\" keeps its old value, because " + reason);
   };
   config::SecretValueChecker checker({.find_value = find_value, .wall_ms = system_clock().wall_ms()});
   for (const SecretUse& use : find_secret_uses(name, state.config_history())) {
     const std::string& defect = checker.find_defect(use.reference);
     if (defect.empty()) continue;
-    std::string detail = "The secret \"" + name + "\" keeps its old value, because ";
-    detail.append(describe_secret_use(use)).append(", and the new value ").append(defect).append(".");
-    return problem_response(422, "unusable-secret", detail.append(advice_on_split_key_pair(use.reference)));
+    return refuse(describe_secret_use(use) + ", and the new value " + defect + "." +
+                  advice_on_split_key_pair(use.reference));
+  }
+  if (!summarize_certificates(value)) return std::nullopt;
+  for (const wire::FleetConfigVersion* const version :
+       running_versions_with_secrets(state.config_history())) {
+    const auto document = document_of(*version);
+    if (document == nullptr) continue;
+    const auto hosts = config::find_hosts_that_lose_certificate(*document, find_old_value, find_value);
+    if (hosts.empty()) continue;
+    return refuse("the new certificate lacks " + join_problem_names(hosts) + ", which version " +
+                  std::to_string(version->version) +
+                  " serves. If that is intended, set a secret with a new name, and apply a configuration "
+                  "that uses it.");
   }
   return std::nullopt;
 }
@@ -118,15 +136,15 @@ std::optional<ApiResponse> check_new_secret_value(const std::string& name, const
 std::vector<SecretUse> find_secret_uses(const std::string& name, const ConfigHistory& history) {
   std::vector<SecretUse> uses;
   for (const wire::FleetConfigVersion* const version : running_versions_with_secrets(history)) {
-    auto references = secret_references_of(*version);
-    if (!references) {
+    const auto document = document_of(*version);
+    if (document == nullptr) {
       // A newer release has accepted this version. Assume a use wherever the name occurs.
       if (version->text->find(name) != std::string::npos)
         uses.push_back(
             {version->version, {name, config::SecretReference::Use::kUnknown, "an unknown place", ""}});
       continue;
     }
-    for (config::SecretReference& reference : *references) {
+    for (config::SecretReference& reference : config::find_secret_references(*document)) {
       if (reference.name == name) uses.push_back({version->version, std::move(reference)});
     }
   }

@@ -23,8 +23,8 @@ bool has_secret_changed_since(std::uint64_t seq, const config::FleetConfig& docu
 // Returns false if the secrets of `version` are certain to be as they were when it was accepted.
 bool may_have_changed_secrets(const ConfigVersion& version, const SecretState& secrets);
 
-// Returns an error response if `value` is unfit for a use of the secret `name` in the running versions;
-// otherwise nullopt. May take seconds.
+// Returns an error response if `value` is unfit for a use of the secret `name` in the running versions, or
+// leaves one of their hosts without a certificate; otherwise nullopt. May take seconds.
 std::optional<ApiResponse> check_new_secret_value(const std::string& name, const std::string& value,
                                                   const ClusterState& state, const SecretCipher& cipher);
 

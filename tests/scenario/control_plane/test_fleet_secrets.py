@@ -5,6 +5,7 @@ import contextlib
 import http.client
 import json
 import os
+import random
 import shutil
 import signal
 import ssl
@@ -208,6 +209,30 @@ def test_value_that_is_unfit_for_its_use_is_refused_by_the_control_node(fleet, t
     status, text = fleet.call("POST", "/v1/config/rollback", {"to": 1})
     assert status == 422 and "require.login.users" in text
     assert fleet.set("users", OTHER_USERS) and fleet.call("POST", "/v1/config/rollback", {"to": 1})[0] == 201
+
+
+def test_certificate_that_drops_a_served_host_is_refused(fleet, tmp_path):
+    ca, hosts = Authority(tmp_path / "ca"), ["www.example.test", "example.test", "*.shop.test", "a.b.example.test"]
+    covered = {"www.example.test": {0}, "*.example.test": {0}, "example.test": {1}, "*.shop.test": {2}, "a.shop.test": set(), "*.b.example.test": {3}}
+
+    def set_names(secret, names):
+        files = ca.issue("site", addresses=",".join(f"DNS:{name}" for name in ["other.test", *names]))
+        return fleet.run("secret", "set", secret, value="".join(file.read_text() for file in files))
+
+    def covered_hosts(secrets):
+        return {hosts[index] for names in secrets.values() for name in names for index in covered[name]}
+
+    secrets, dice, refusals = {"a": ["www.example.test"], "b": ["*.shop.test"]}, random.Random(1), 0
+    assert all(set_names(*each).returncode == 0 for each in secrets.items())
+    assert fleet.apply({"hosts": hosts}, certificates=[{"certificate": {"secret": name}, "key": {"secret": name}} for name in secrets]).returncode == 0
+    for _ in range(20):
+        secret, names = dice.choice("ab"), dice.sample(list(covered), dice.randint(1, 5))
+        lost = covered_hosts(secrets) - covered_hosts({**secrets, secret: names})
+        ran = set_names(secret, names)
+        assert ran.returncode == bool(lost) and all(host in ran.stderr for host in lost), ran.stderr
+        secrets[secret] = secrets[secret] if lost else names
+        refusals += bool(lost)
+    assert 0 < refusals < 20
 
 
 def test_edge_keeps_old_value_of_unfit_secret_and_reports_it(fleet, tmp_path):
