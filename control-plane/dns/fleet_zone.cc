@@ -45,6 +45,7 @@ Zone::Contents build_zone_contents(const config::FleetZoneConfig& zone_config,
                                                : sites.add_region_specific_answers(site, region)});
   }
   zone.fails_open = !control::steering::has_serving_addresses(snapshot);
+  for (const SteeringMap::Region& region : map->regions()) zone.regions.push_back(region.name);
   zone.steered = sites.release_built_answers();
   return zone;
 }

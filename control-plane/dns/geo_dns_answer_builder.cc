@@ -81,7 +81,8 @@ std::size_t GeoDnsAnswerBuilder::add_region_specific_answers(const config::SiteC
     single_answer_router_ = std::make_shared<const ClientRouter>(ClientPrefixTable(all, all));
   }
   const auto pinned = [&](int family) {
-    AddressFamilyAnswers made{single_answer_router_, kFirstRegion, {}};
+    AddressFamilyAnswers made{
+        single_answer_router_, kFirstRegion, {}, static_cast<std::size_t>(found - regions_.begin())};
     if (filter_by_family((*found)->addresses, family).empty() || is_withheld(kind, family)) return made;
     std::vector<SocketAddress> usable =
         usable_addresses(**found, family, kind.site, tolerated_rank(kind, family));

@@ -334,6 +334,9 @@ Result<void> DnsServerProgram::start_heartbeat() {
     auto [lost, kept] = removed_names_.collect_used(loop_->now_ms());
     report.removed_names = std::move(lost);
     report.former_names = std::move(kept);
+    if (zone_ != nullptr)
+      report.resolved_regions =
+          zone_->answer_times().recent_regions(static_cast<std::uint32_t>(loop_->wall_ms() / 1000));
     report.drains = local_drains_->ages_ms();
     report.ramps = zones_->ramps();
     report.geo_gap = geo_status_->steering_gap();

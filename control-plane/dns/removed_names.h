@@ -27,8 +27,10 @@ class RemovedNames {
 
   // The query counters, by name in wire format. Any thread may count.
   using Counters = std::map<std::string, std::shared_ptr<std::atomic<std::uint32_t>>, std::less<>>;
+  // Stops at kMinQueries, so that a busy name causes no contention.
   static void count_query(const Counters& counters, std::string_view name) {
-    if (const auto found = counters.find(name); found != counters.end())
+    const auto found = counters.find(name);
+    if (found != counters.end() && found->second->load(std::memory_order_relaxed) < kMinQueries)
       found->second->fetch_add(1, std::memory_order_relaxed);
   }
 

@@ -159,6 +159,9 @@ const EncodedRecordSections* DnsResponder::select_steered_answer(const GeoDnsAns
   }
   if (answer == kUseResolverLocation) answer = family.clients->find_answer_index(client).answer;
   if (answer == kUseResolverLocation) answer = family.fallback_answer;
+  // Resolvers ask on behalf of clients. Tools and the outside checks, which desire recursion, do not.
+  if (!query.desires_recursion())
+    served_->zone->answer_times().record_answer(family.first_region + answer - kFirstRegion, now_s_);
   return &family.answers[answer];
 }
 

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "control-plane/dns/answer_times.h"
 #include "control-plane/dns/client_router.h"
 #include "lib/base/hash.h"
 #include "lib/dns/answer.h"
@@ -27,6 +28,7 @@ struct AddressFamilyAnswers {
   // answer for this address family. Negative answers never go to only some clients, because a resolver caches
   // them for all its clients.
   std::vector<dns::EncodedRecordSections> answers;
+  std::size_t first_region = 0;  // the region of answers[kFirstRegion], as an index into Contents::regions
 };
 
 // The A and AAAA answers for sites that are routed identically. Normally `v4` and `v6` share one ClientRouter
@@ -38,7 +40,7 @@ struct GeoDnsAnswers {
 };
 
 // The precomputed answers for all zones that this name server serves, rebuilt when the steering map changes.
-// Immutable.
+// Immutable, except for answer_times().
 class Zone {
  public:
   // TTL of the NS records, of the name servers' addresses, and of the answer to ANY queries.
@@ -66,7 +68,8 @@ class Zone {
     std::vector<dns::ResourceRecord> records;
     std::vector<GeoDnsAnswers> steered;
     std::vector<Site> sites;
-    bool fails_open = false;  // true if some sites have no healthy address
+    bool fails_open = false;           // true if some sites have no healthy address
+    std::vector<std::string> regions;  // in the order of the steering map
   };
   // A precomputed answer that is reused for a name and all names below it. `name_bytes` is that name's
   // length, needed to adjust compression pointers (dns::DnsReply::pointer_shift).
@@ -102,6 +105,7 @@ class Zone {
   std::size_t name_count() const { return entries_.size(); }
   const std::vector<Site>& sites() const { return contents_.sites; }
   const std::vector<GeoDnsAnswers>& steered_addresses() const { return contents_.steered; }
+  AnswerTimes& answer_times() const { return answer_times_; }
 
   // Looks up a name in the wire format that Query provides. Returns nullptr if the name does not exist.
   const Entry* find_exact_name(std::string_view name) const {
@@ -133,6 +137,7 @@ class Zone {
   void add_static_records(const RecordsByName& addresses);
 
   Contents contents_;
+  mutable AnswerTimes answer_times_{contents_.regions};
   std::unordered_map<std::string, Entry, Hash, std::equal_to<>> entries_;
   std::size_t longest_name_bytes_ = 0;
   SubtreeAnswers negatives_;  // negative answers, keyed by zone name

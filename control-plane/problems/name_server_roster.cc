@@ -339,6 +339,15 @@ std::set<std::string> NameServerRoster::common_drains(std::int64_t now_ms) const
   return common;
 }
 
+std::set<std::string> NameServerRoster::resolved_regions(std::int64_t now_ms) const {
+  constexpr std::int64_t kMaxAgeMs = 2000;
+  std::set<std::string> regions;
+  for (const auto& [key, process] : processes_) {
+    if (now_ms - process.heard_ms <= kMaxAgeMs) regions.insert_range(process.report.resolved_regions);
+  }
+  return regions;
+}
+
 std::vector<std::int64_t> NameServerRoster::ramp_starts_ms(const std::string& region,
                                                            std::int64_t now_ms) const {
   std::vector<std::int64_t> starts;

@@ -34,6 +34,7 @@ struct RegionSituation {
   std::vector<std::string> sites_despite_drain = {};  // see steering::find_sites_that_need()
   bool do_probes_fail = false;                        // those of any observer, whoever is at fault
   std::int64_t ttl_ms = 0;                            // of DNS answers
+  bool is_resolved = false;                           // resolvers have just got its addresses
 
   // Returns true if the votes, or the region's own clients, overrule an edge that cannot connect to it.
   bool is_cleared() const;

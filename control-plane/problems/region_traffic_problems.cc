@@ -56,7 +56,7 @@ std::vector<FleetProblem> RegionTrafficProblems::detect(const std::vector<Region
       problem.detail = std::move(detail);
     };
     if (region.lacks_edges && !region.is_up) {
-      add(kRegionDead, "No edge has joined the region, and nothing serves at its addresses.",
+      add(kRegionDead, "The region has no joined edge, and nothing serves at its addresses.",
           "It gets no clients while another region serves.");
       found.back().severity = wire::ProblemSeverity::kWarning;
     }

@@ -136,6 +136,7 @@ std::optional<FleetProblem> VanishedTrafficMonitor::detect(const RegionSituation
                                                            const std::vector<RegionSituation>& all,
                                                            const anomaly::Step& step) {
   const bool has_vanished = has_all_traffic_vanished(region, step);
+  const bool are_clients_missing = missing_clients_.update_and_confirm(region, all, step);
   const std::string ports =
       describe_abandoned_ports(region.client_ports, region.do_probes_fail, all, step.end_ms, ports_);
   const std::string addresses = describe_abandoned_addresses(region, all, step.end_ms);
@@ -148,12 +149,15 @@ std::optional<FleetProblem> VanishedTrafficMonitor::detect(const RegionSituation
     return made;
   };
   if (has_vanished) {
-    // Without traffic elsewhere, the clients may simply have stopped.
+    // Without DNS queries or traffic elsewhere, the clients may simply have stopped.
     const auto is_busier = [&](const RegionSituation& each) { return each.rate > region.rate; };
     return problem("DNS still sends clients to the region, but its traffic has vanished.",
                    anomaly::summarize_rate("It", region.rate, rate_.deviation()->usual) + ".",
-                   std::ranges::none_of(all, is_busier));
+                   !are_clients_missing && std::ranges::none_of(all, is_busier));
   }
+  if (are_clients_missing)
+    return problem("DNS sends clients to the region, but none arrives.",
+                   "Resolvers keep getting its addresses, and its edges get no request.", false);
   constexpr const char* kPartial =
       "DNS still sends clients to the region, but some of its traffic has vanished.";
   if (!ports.empty()) return problem(kPartial, "The usual connections are missing on " + ports + ".", false);

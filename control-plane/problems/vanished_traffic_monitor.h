@@ -9,6 +9,7 @@
 
 #include "control-plane/problems/episode.h"
 #include "control-plane/problems/fleet_problem.h"
+#include "control-plane/problems/missing_clients_detector.h"
 #include "control-plane/problems/region_situation.h"
 #include "lib/anomaly/rate_monitor.h"
 
@@ -57,6 +58,7 @@ class VanishedTrafficMonitor {
   PortHistories ports_;
   std::map<std::string, PortHistories> ports_by_address_;
   std::optional<Pause> pause_;
+  MissingClientsDetector missing_clients_;
   anomaly::RateMonitor rate_{{.min_history_s = kMinHistorySeconds,
                               .min_duration_s = Episode::kConfirmMs / 1000.0,
                               .detects_drops = true}};

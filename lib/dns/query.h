@@ -30,6 +30,7 @@ struct DnsQuery {
 
   // The query name in lowercase wire format.
   std::string_view name() const { return {name_buffer.data(), name_bytes}; }
+  bool desires_recursion() const { return (message[2] & 1) != 0; }  // the RD flag
 };
 
 // Parses a message into a fresh DnsQuery. Returns kNoError for a valid query, another code to send as the

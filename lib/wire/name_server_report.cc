@@ -16,6 +16,8 @@ namespace {
 constexpr std::array kNameLists = {std::pair("removed_names", &NameServerReport::removed_names),
                                    std::pair("former_names", &NameServerReport::former_names)};
 
+constexpr std::size_t kMaxResolvedRegions = 256;
+
 // A name server could not get through a larger response each second.
 constexpr std::size_t kMaxRelayedBytes = std::size_t{256} * 1024;
 
@@ -99,6 +101,12 @@ std::string serialize(const NameServerReport& report) {
     writer.key(key).begin_array();
     for (const std::string& name : report.*member | std::views::take(kMaxNameServerReportItems))
       writer.begin_object().key("name").string(truncate_utf8(name, kMaxProblemNameBytes)).end_object();
+    writer.end_array();
+  }
+  if (!report.resolved_regions.empty()) {
+    writer.key("resolved_regions").begin_array();
+    for (const std::string& region : report.resolved_regions | std::views::take(kMaxResolvedRegions))
+      writer.string(region);
     writer.end_array();
   }
   if (!report.geo_gap.empty())
@@ -212,6 +220,15 @@ Result<NameServerReport> parse_name_server_report(std::string_view text) {
     read_objects(fields, key, [&names = report.*member](JsonObjectReader& each) {
       names.push_back(each.read_string("name", 1, kMaxProblemNameBytes));
     });
+  }
+  if (const Json* const regions = fields.has_member("resolved_regions")
+                                      ? fields.read_array("resolved_regions", kMaxResolvedRegions)
+                                      : nullptr) {
+    for (const Json& region : regions->items()) {
+      if (!is_edge_name(region.text()))
+        fields.report_invalid("resolved_regions", "must have names of regions");
+      report.resolved_regions.push_back(region.text());
+    }
   }
   if (fields.has_member("ramps")) {
     read_objects(fields, "ramps", [&ramps = report.ramps.emplace()](JsonObjectReader& ramp) {

@@ -51,6 +51,8 @@ struct NameServerReport {
   // The names that a configuration has removed, and that resolvers still ask for.
   std::vector<std::string> removed_names = {};
   std::vector<std::string> former_names = {};  // the same, for names that this server still answers
+  // The regions whose addresses resolvers have got within the last two seconds.
+  std::vector<std::string> resolved_regions = {};
   bool operator==(const NameServerReport&) const = default;
 };
 

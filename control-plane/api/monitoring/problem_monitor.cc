@@ -19,11 +19,11 @@ ProblemMonitor::ProblemMonitor(EventLoop& loop, const ClusterLog& log, EdgeRepor
       log_(log),
       reports_(reports),
       health_(health),
-      situations_(health, maps),
       gone_edges_(gone_edges),
       settled_ms_(loop.now_ms() + silence_ms),
       silence_ms_(silence_ms),
       name_servers_(std::max(silence_ms, kMinNameServerSilenceMs)),
+      situations_(health, maps, name_servers_),
       refused_(std::bind_front(&ProblemMonitor::is_listed, this)),
       timer_(loop, [this] { evaluate(); }) {
   reports_.add_observer(*this);

@@ -90,7 +90,6 @@ class ProblemMonitor final : private EdgeReportObserver {
   EdgeReports& reports_;
   ProblemMemory* memory_ = nullptr;
   const HealthController& health_;
-  RegionSituations situations_;
   RegionTrafficProblems region_traffic_;
   const GoneEdgeDetector& gone_edges_;
   const std::int64_t settled_ms_;  // end of the startup grace period
@@ -104,6 +103,7 @@ class ProblemMonitor final : private EdgeReportObserver {
   ClockSkewTracker clocks_;
   HeldStates* held_ = nullptr;
   NameServerRoster name_servers_;
+  RegionSituations situations_;
   RefusedMachines refused_;
   ProblemOccurrences occurrences_;
   SymptomFolder folder_;

@@ -23,6 +23,7 @@ std::vector<RegionSituation> RegionSituations::collect(const ClusterState& state
   std::vector<RegionSituation> all;
   const std::vector<RegionHealth> regions = health_.health_by_region();
   const bool has_several = std::ranges::count(regions, true, &RegionHealth::is_judged) > 1;
+  const std::set<std::string> resolved = name_servers_.resolved_regions(now_ms);
   for (const RegionHealth& health : regions) {
     RegionSituation& region = all.emplace_back(planned_[health.name]);
     const VerdictRecord* const kept = health_.is_enabled() ? health_.verdicts().find(health.name) : nullptr;
@@ -56,6 +57,7 @@ std::vector<RegionSituation> RegionSituations::collect(const ClusterState& state
           !region.faulty_addresses.contains(fault.address))
         region.doubt = fault.why;
     }
+    region.is_resolved = resolved.contains(health.name);
     region.do_probes_fail = health.do_probes_fail;
     region.client_ports = health.client_ports;
     region.client_ports_by_address = health.client_ports_by_address;

@@ -52,6 +52,7 @@ Zone::Contents contents() {
         dns::AnswerBuilder(zone.name).add_answer(record("cdn.test", Type::kA, address)).finish());
   zone.steered.push_back(std::move(steered));
   zone.sites = {{name("shop.cdn.test"), 0}};
+  zone.regions = {"east", "west"};
   return zone;
 }
 
@@ -99,6 +100,21 @@ TEST_F(ResponderTest, TheClientsNetworkDecides) {
   EXPECT_EQ(region_of("192.0.2.9", "\0\x01\x18\0\x0A\x01\x01"sv), std::pair(2, 8)) << "a private one";
   EXPECT_EQ(region_of("192.0.2.9", "\0\x01\0\0"sv), std::pair(2, 0)) << "a client that is not to be known";
   EXPECT_EQ(region_of("10.0.0.1"), std::pair(1, -1)) << "nobody knows where";
+}
+
+TEST_F(ResponderTest, RecordsTheRegionsThatResolversGet) {
+  using Regions = std::vector<std::string>;
+  PublishedZone::Reader reader(zone_);
+  const AnswerTimes& times = reader.current().zone->answer_times();
+  std::string query = message_of({.name = "shop.cdn.test"});
+  query[2] = 1;  // recursion desired
+  ask(query, "198.51.100.100");
+  query[2] = 0;
+  ask(query, "192.0.2.9");
+  EXPECT_EQ(times.recent_regions(kNow_s), Regions{"west"});
+  ask(query, "198.51.100.100", true);
+  EXPECT_EQ(times.recent_regions(kNow_s + 1), (Regions{"east", "west"}));
+  EXPECT_EQ(times.recent_regions(kNow_s + 2), Regions());
 }
 
 TEST_F(ResponderTest, NegativeAnswersAreTheSameForAll) {

@@ -481,12 +481,13 @@ TEST_F(NameServerRosterTest, ReplacedProcessBehindNatIsForgotten) {
 TEST(NameServerReportText, RoundTripsAndRejectsMalformedMembers) {
   wire::NameServerReport report = {"ns-fra", {"192.0.2.1", "::1"}, {{"/a.mmdb", "Old."}}};
   report.ramps = {{{"eu", 1000}, {"us", 2000}}};
-  report.dead_regions = {"ap", "sa"};
+  report.dead_regions = report.resolved_regions = {"ap", "sa"};
   const auto read = wire::parse_name_server_report(serialize(report));
   EXPECT_TRUE(read && *read == report);
   EXPECT_TRUE(wire::parse_name_server_report(R"({"host":"a","listen":[],"later":1})"));
   for (const char* const text : {"[]", R"({"host":"a"})", R"({"host":"a","listen":[1]})",
                                  R"({"host":"a","listen":[],"ramps":[{"region":"eu"}]})",
+                                 R"({"host":"a","listen":[],"resolved_regions":["a b"]})",
                                  R"({"host":"a","listen":[],"old_geo_files":[1]})"})
     EXPECT_FALSE(wire::parse_name_server_report(text)) << text;
 }

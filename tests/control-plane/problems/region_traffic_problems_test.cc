@@ -36,6 +36,35 @@ TEST_F(RegionTrafficProblemsTest, VanishedTrafficIsReportedUntilItReturns) {
   EXPECT_EQ(problems_after(1), "");
 }
 
+TEST_F(RegionTrafficProblemsTest, ResolversShowThatTheLastRegionsClientsHaveNotSimplyStopped) {
+  eu_.rate = us_.rate = 0;
+  us_.is_resolved = true;
+  EXPECT_EQ(problems_after(30), "traffic-vanished eu (notice);traffic-vanished us;");
+}
+
+// Resolvers ask once per TTL at most, and their clients connect at once, unless the region is closed to them.
+TEST_F(RegionTrafficProblemsTest, ARegionThatNeverHadClientsIsReportedIfResolversGetItsAddresses) {
+  for (const int period_s : {1, 5, 30, 300}) {
+    for (const bool is_closed : {false, true}) {
+      for (const double other_rate : {0.0, 0.2, 50.0}) {
+        detector_ = {};
+        eu_.rate = other_rate;
+        us_.ttl_ms = period_s * std::int64_t{1000};
+        std::string problems;
+        for (int second = 0; second < 20 * period_s + 20; ++second) {
+          us_.is_resolved = second % period_s < 2;
+          us_.rate = !is_closed && second % period_s < 10 ? 0.1 : 0;
+          problems = problems_after(1);
+          ASSERT_TRUE(is_closed || problems.empty()) << period_s << " " << other_rate;
+        }
+        ASSERT_EQ(problems, is_closed && other_rate > 0 ? "traffic-vanished us;" : "") << period_s;
+        us_.is_resolved = false;
+        EXPECT_EQ(problems_after(period_s + 61), "");
+      }
+    }
+  }
+}
+
 TEST_F(RegionTrafficProblemsTest, RestartOfAnEdgeDoesNotEndTheProblem) {
   us_.rate = 0;
   problems_after(7);

@@ -256,14 +256,12 @@ def test_status_names_the_machines_that_the_control_node_refuses(machines):  # n
     until(lambda: list(refused()) == [f"name server at {MACHINES['ns1']}"])
 
 
-@pytest.mark.long
-def test_clients_at_one_address_of_an_edge_do_not_vouch_for_another(machines):  # noqa: F811
-    declared, second = MACHINES["nyc-1"], "198.51.100.12"
+def start_two_regions(machines, *us_addresses):  # noqa: F811
+    """Starts fra-1 and nyc-1. The clients in 192.0.2.0/24 belong to the second."""
     control = machines.start("control", "meridian-control init --config control.yaml")
     edge_token, dns_token = (control.wait_for(rf"meridian-{role} --join (\S+)")[1] for role in ("edge", "dns"))
-    machines.must("nyc-1", f"ip address add {second}/32 dev eth0")
     (machines.folder / "fleet.yaml").write_text(json.dumps({
-        "regions": [{"name": "eu", "country": "DE", "addresses": [MACHINES["fra-1"]]}, {"name": "us", "country": "US", "addresses": [declared, second]}],
+        "regions": [{"name": "eu", "country": "DE", "addresses": [MACHINES["fra-1"]]}, {"name": "us", "country": "US", "addresses": us_addresses}],
         "places": [{"networks": ["192.0.2.0/24"], "country": "US"}],
         "steering": {"zone": "cdn.test", "ttl": "1s", "name_servers": [{"name": "ns1.cdn.test", "addresses": [MACHINES["ns1"]]}]},
         "sites": [{"name": "shop", "hosts": ["shop.test"], "origins": [{"url": f"http://{MACHINES['world']}:3000"}]}]}))
@@ -272,12 +270,40 @@ def test_clients_at_one_address_of_an_edge_do_not_vouch_for_another(machines):  
     for name in ("fra-1", "nyc-1"):
         machines.start(name, f"meridian-edge --join {edge_token}").wait_for_error("is in force")
     machines.start("ns1", f"meridian-dns --join {dns_token}")
-    clients = machines.start("world", f"curl -s --rate 6/s --http1.0 -H Host:shop.test -o /dev/null http://{second}/?[1-900]")
 
+
+def start_clients(machines, address):  # noqa: F811
+    return machines.start("world", f"curl -s --rate 6/s --http1.0 -H Host:shop.test -o /dev/null http://{address}/?[1-900]")
+
+
+@pytest.mark.long
+def test_clients_at_one_address_of_an_edge_do_not_vouch_for_another(machines):  # noqa: F811
     def answer():
         return set(resolve(machines, MACHINES["ns1"], options="+subnet=192.0.2.0/24") or [])
 
+    declared, second = MACHINES["nyc-1"], "198.51.100.12"
+    machines.must("nyc-1", f"ip address add {second}/32 dev eth0")
+    start_two_regions(machines, declared, second)
+    clients = start_clients(machines, second)
     until(lambda: answer() == {declared, second})
     machines.must("nyc-1", f"ip rule add from {declared} ipproto tcp sport 80 blackhole")
     until(lambda: answer() == {second})
     clients.stop()
+
+
+@pytest.mark.long
+def test_region_that_admits_only_the_fleet_is_reported(machines):  # noqa: F811
+    def resolve_and_report():
+        resolve(machines, MACHINES["ns1"], options="+norecurse +subnet=192.0.2.0/24")
+        return [each["subject"] for each in problems_of_kind(machines, "traffic-vanished") if "none arrives" in each["cause"]]
+
+    closed = f"to {MACHINES['world']} ipproto tcp sport 80 blackhole"
+    machines.must("nyc-1", f"ip rule add {closed}")
+    start_two_regions(machines, MACHINES["nyc-1"])
+    clients = [start_clients(machines, MACHINES[name]) for name in ("fra-1", "nyc-1")]
+    until(lambda: resolve_and_report() == ["us"])
+    machines.must("nyc-1", f"ip rule del {closed}")
+    clients.append(start_clients(machines, MACHINES["nyc-1"]))
+    until(lambda: not resolve_and_report())
+    for each in clients:
+        each.stop()

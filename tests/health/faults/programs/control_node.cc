@@ -90,9 +90,9 @@ class ControlNode final : public Program {
   control::HealthController health_{*loop_, log_, leadership_, reports_, kEdgeSilenceMs};
   control::ClientLoadAggregator load_{*loop_, log_, leadership_, reports_};
   control::SteeringMapController maps_{*loop_, log_, leadership_, load_, nullptr};
-  control::RegionSituations situations_{health_, maps_};
-  control::RegionTrafficProblems problems_;
   control::NameServerRoster roster_{kEdgeSilenceMs};
+  control::RegionSituations situations_{health_, maps_, roster_};
+  control::RegionTrafficProblems problems_;
   control::ObserverRoutes observers_{*loop_, Aes256Gcm::Key(), false};
   control::LogRoutes log_routes_{{*loop_, store_, log_, streams_, nullptr, logger()}, {}};
   control::HeldStates held_{*loop_, log_, nullptr};

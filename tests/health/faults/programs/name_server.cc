@@ -43,7 +43,7 @@ class NameServer final : public Program {
     if (!saved.fleet_config_text.empty()) set_fleet_config();
     stream_ =
         name_server::FleetEventStream::create(*loop_, *config.control, stream_callbacks(), logger()).value();
-    const auto make_report = [this] { return wire::NameServerReport{"", {}, {}, monitor_->health_report()}; };
+    const auto make_report = [this] { return build_report(); };
     heartbeat_ = name_server::ControlHeartbeat::create(
                      *loop_, *config.control, make_report, [](const auto&) {},
                      [this](std::size_t node, auto reports) {
@@ -66,6 +66,18 @@ class NameServer final : public Program {
     std::filesystem::create_directory(folder_);
     CHECK(write_private_file(control.token_file, kApiToken));
     return config;
+  }
+
+  // The clients of each region keep resolving the sites.
+  wire::NameServerReport build_report() const {
+    wire::NameServerReport report{"", {}, {}, monitor_->health_report()};
+    HostSet given;
+    for (const Answer& answer : environment_.answers[host_]) given |= answer.edges;
+    for (std::size_t region = 0; region < fleet_.regions; ++region) {
+      if ((given & fleet_.hosts_in(region)).any())
+        report.resolved_regions.push_back(fleet_.place_name(region));
+    }
+    return report;
   }
 
   name_server::FleetEventStream::Callbacks stream_callbacks() {
