@@ -12,6 +12,7 @@ namespace meridian::edge {
 
 FleetAgent::FleetAgent(const config::EdgeConfig& config, bool is_upgrade, const Dependencies& deps)
     : lost_regions_(deps.lost_regions),
+      fleet_health_(deps.subscriptions.health()),
       pid_file_(config.control->data_folder + "/running", is_upgrade),
       monitoring_(deps.monitoring, config.control->data_folder, deps.logger),
       observer_(make_probe_thread_dependencies(config, deps)),
@@ -114,6 +115,20 @@ void FleetAgent::populate_status_report(wire::EdgeStatusReport& report, const Co
   if (link.is_up) lost_regions_.mark_region_health_up_to_date(system_clock().mono_ms() - link.silent_ms);
   reports_.populate_report(report);
   outside_checks_.add_results_to(report);
+  judge_self(report.edge, link.is_up);
+}
+
+// Name servers count votes without the control plane, but routers and DNS providers only ask the edge.
+void FleetAgent::judge_self(const std::string& name, bool hears_verdicts) {
+  // A control node that returns needs this long for a verdict of its own.
+  constexpr std::int64_t kHandOverMs = 30'000;
+  const std::int64_t now_ms = system_clock().mono_ms();
+  const bool has_own_fault =
+      observer_.isolation() != health::Isolation::kNone || std::ranges::min(observer_.network().is_closed);
+  if (!has_own_fault || !hears_verdicts) failing_until_ms_ = has_own_fault ? now_ms + kHandOverMs : 0;
+  const std::shared_ptr<const FleetState> fleet = fleet_health_.state();
+  const wire::EdgeRecordView* const self = fleet->find_edge(name);
+  fleet_health_.set_failing_region(now_ms < failing_until_ms_ && self != nullptr ? self->region : "");
 }
 
 void FleetAgent::set_peers(const PeerTable* peers) {

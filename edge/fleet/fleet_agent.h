@@ -81,8 +81,11 @@ class FleetAgent {
   probe::ObserverThread::Dependencies make_probe_thread_dependencies(const config::EdgeConfig& config,
                                                                      const Dependencies& deps);
   void populate_status_report(wire::EdgeStatusReport& report, const ControlLinkStatus& link);
+  void judge_self(const std::string& name, bool hears_verdicts);
 
   RegionOutageTracker& lost_regions_;
+  FleetHealthTracker& fleet_health_;
+  std::int64_t failing_until_ms_ = 0;  // used on the control thread
   PidFile pid_file_;
   FleetMonitoring monitoring_;
   probe::ObserverThread observer_;

@@ -54,6 +54,7 @@ class FleetSubscriptions {
   const std::atomic<bool>& has_steering_map() const { return map_.has_map(); }
   // Returns the fleet's health state, which any thread may read.
   const FleetHealthTracker& health() const { return health_; }
+  FleetHealthTracker& health() { return health_; }
   // Returns true while a version of the fleet configuration is being rolled out. Thread-safe.
   bool is_rolling_out() const { return config_follower_.is_rolling_out(); }
   // Returns true if the edge has refused a version whose roll-out has finished, or has been expelled.

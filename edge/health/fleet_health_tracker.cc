@@ -44,6 +44,12 @@ bool FleetHealthTracker::is_failing_peer(std::string_view edge, std::string_view
   return rank >= health::ServiceRank::kImpaired && rank > fleet->rank_of_edge(self, site);
 }
 
+void FleetHealthTracker::set_failing_region(std::string region) {
+  if (region == failing_region_) return;
+  failing_region_ = std::move(region);
+  publish_fleet_state();
+}
+
 void FleetHealthTracker::on_snapshot(std::uint64_t, const SnapshotSections& members, bool) {
   edges_.clear();
   verdicts_.clear();
@@ -93,6 +99,7 @@ void FleetHealthTracker::publish_fleet_state() {
   }
   for (const auto& [region, verdict] : verdicts_) state->regions[region].verdict = verdict;
   for (const std::string& region : draining_.region_names()) state->regions[region].is_drained = true;
+  state->failing_region = failing_region_;
   if (*state == *this->state()) return;
   has_faults_ = std::ranges::any_of(verdicts_, [](const auto& each) { return !each.second.faults.empty(); });
   {

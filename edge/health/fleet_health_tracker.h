@@ -28,6 +28,8 @@ struct FleetState {
   };
   std::map<std::string, Region, std::less<>> regions;
   std::vector<wire::EdgeRecordView> edges;  // sorted by name
+  // This edge's region, while the edge has found a fault of its own and can get no verdict on it.
+  std::string failing_region;
   bool operator==(const FleetState&) const = default;
 
   // Returns nullptr if the fleet has no such edge.
@@ -52,6 +54,9 @@ class FleetHealthTracker final : public ControlSubscriber {
   bool is_failing_peer(std::string_view edge, std::string_view self, std::string_view site) const
       EXCLUDES(mutex_);
 
+  // Sets FleetState::failing_region. Call on the control thread.
+  void set_failing_region(std::string region);
+
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
   void on_delta(const wire::ControlStreamEvent& delta) override;
 
@@ -63,6 +68,7 @@ class FleetHealthTracker final : public ControlSubscriber {
   std::map<std::string, wire::EdgeRecordView> edges_;
   std::map<std::string, wire::RegionHealthVerdict> verdicts_;
   steering::DrainingRegions draining_;
+  std::string failing_region_;
   std::atomic<bool> has_faults_{false};
   // Guards `state_`. Held only to copy or replace the pointer.
   mutable Mutex mutex_;

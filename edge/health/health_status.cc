@@ -78,13 +78,16 @@ health::ServiceRank rank_of_region(const config::EdgeConfig& config, const Fleet
                                    const std::string& name, const HealthStatusQuery& query) {
   const auto region = fleet.regions.find(name);
   // After `health` is removed, outdated verdicts remain in the control plane's log.
-  if (region == fleet.regions.end() || !config.health || query.are_verdicts_stale)
-    return health::ServiceRank::kServing;
+  if (region == fleet.regions.end() || !config.health) return health::ServiceRank::kServing;
+  const auto by_own_probes =
+      name == fleet.failing_region ? health::ServiceRank::kFailing : health::ServiceRank::kServing;
+  if (query.are_verdicts_stale) return by_own_probes;
   std::vector<std::string> hosts = probed_hosts(config, name, region->second);
   const auto asked = std::ranges::find_first_of(query.checked_addresses, hosts);
   if (asked != query.checked_addresses.end()) hosts = {*asked};
-  return health::best_rank(region->second.verdict, hosts,
-                           query.site != nullptr ? std::string_view(query.site->name) : "");
+  return std::max(by_own_probes,
+                  health::best_rank(region->second.verdict, hosts,
+                                    query.site != nullptr ? std::string_view(query.site->name) : ""));
 }
 
 HealthStatus health_status(const config::EdgeConfig& config, const FleetState& fleet,

@@ -52,6 +52,18 @@ TEST_F(HealthStatusTest, OnlyClientsOfAFailingAddressAndSiteHaveFailedOver) {
   EXPECT_FALSE(has_failed_over(edge, *fleet.state(), "10.0.0.1", nullptr)) << "no region is better";
 }
 
+TEST_F(HealthStatusTest, WithoutVerdictsTheEdgesOwnFaultCountsWhileAnotherRegionMayServe) {
+  set_verdict("eu", wire::RegionHealthState::kUp);
+  fleet.set_failing_region("eu");
+  EXPECT_EQ(status(), HealthStatus::kAddressFailing);
+  EXPECT_EQ(status({.are_verdicts_stale = true}), HealthStatus::kAddressFailing);
+  EXPECT_EQ(status({.is_edge_only = true}), HealthStatus::kServing);
+  set_verdict("us", wire::RegionHealthState::kDead);
+  EXPECT_EQ(status(), HealthStatus::kLastResort);
+  fleet.set_failing_region("");
+  EXPECT_EQ(status(), HealthStatus::kServing);
+}
+
 TEST_F(HealthStatusTest, EdgeWithdrawsOnlyAnUnsharedAddressAndOnlyIfAnotherEdgeExists) {
   FleetState state;
   const auto add_edge = [&](const std::string& name, const std::string& host) {
