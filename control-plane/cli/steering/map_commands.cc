@@ -12,6 +12,7 @@
 #include "control-plane/cli/steering/region_client_stats.h"
 #include "control-plane/steering/fleet/fleet_snapshot.h"
 #include "control-plane/steering/next_map.h"
+#include "control-plane/steering/sites_without_region.h"
 #include "control-plane/steering/steering_model.h"
 
 namespace meridian::cli {
@@ -32,13 +33,27 @@ Result<Region*> region_named(SteeringSnapshot& now, const std::string& name) {
   return make_user_error("the document has no region '" + name + "'; it has " + names);
 }
 
+// A refusal concerns one drain, but the user has asked for the result of all outages together.
+Failure explain_refused_drain(Error refusal, const CliOptions& options, SteeringSnapshot all) {
+  for (Region& region : all.regions) {
+    region.draining = region.draining || std::ranges::contains(options.drained, region.name) ||
+                      std::ranges::contains(options.dead, region.name);
+  }
+  const std::vector<std::string> sites = find_sites_without_region(all);
+  const std::string text = control::steering::describe_sites_without_region(sites);
+  if (!sites.empty() && !refusal.context.ends_with(text))
+    refusal.context += ". With all given regions out, " + text;
+  return Failure(std::move(refusal));
+}
+
 // Returns the steering map that would result if the --drain regions were drained and the --dead regions were
 // down.
 Result<SteeringMap> simulate_outages(const CliOptions& options, SteeringMap map, SteeringSnapshot& now) {
   for (const std::string& name : options.drained) {
     const auto region = region_named(now, name);
     if (!region) return Failure(region.error());
-    if (auto carried = check_drain_capacity(map, now, name); !carried) return Failure(carried.error());
+    if (const auto carried = check_drain_capacity(map, now, name); !carried)
+      return explain_refused_drain(carried.error(), options, now);
     (*region)->draining = true;
     map = compute_converged_map(map, now);
   }

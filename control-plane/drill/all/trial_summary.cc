@@ -76,11 +76,15 @@ std::vector<FailureCauseWithTrials> failure_cause_groups(const TrialSummary& sum
 }
 
 std::vector<FailureCauseWithTrials> improvement_suggestions(const TrialSummary& summary) {
+  const std::vector<FailureCauseWithTrials> problems = failure_cause_groups(summary);
   std::vector<FailureCauseWithTrials> all;
   for (const FailureTrial& trial : summary.trials) {
     if (trial.grade != TrialGrade::kPassed) continue;
     for (const FailureCause& cause : trial.diagnosis.causes) {
-      if (is_without_effect(cause)) continue;
+      const auto is_same = [&](const FailureCauseWithTrials& each) {
+        return each.cause.label == cause.label && each.cause.fix == cause.fix;
+      };
+      if (is_without_effect(cause) || std::ranges::any_of(problems, is_same)) continue;
       add_advice(all, cause, trial,
                  [&](const FailureCauseWithTrials& each) { return each.cause.label == cause.label; });
     }
@@ -136,7 +140,9 @@ std::vector<std::string> summary_notes(const TrialSummary& summary) {
   }
   std::string overloaded;
   for (const FailureTrial& trial : summary.trials) {
-    if (trial.was_overloaded && trial.grade != TrialGrade::kPassed)
+    // A flaw of the configuration fails on any machine.
+    if (trial.was_overloaded && trial.grade != TrialGrade::kPassed &&
+        std::ranges::none_of(trial.diagnosis.causes, &FailureCause::is_flaw))
       overloaded.append(overloaded.empty() ? "" : ", ").append(trial.name());
   }
   if (!overloaded.empty())

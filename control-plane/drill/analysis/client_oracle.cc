@@ -63,8 +63,11 @@ class ClientOracle {
            sample.planned_us + rules_.timeout_us <= record_.heal_us;
   }
   std::string describe_failures(std::size_t client, std::uint16_t region, const RequestTally& tally) const {
+    // DNS has IPv6 addresses only if all regions do.
+    const bool is_ipv6 =
+        record_.clients[client].is_ipv6 && std::ranges::all_of(world_.regions, &DrillRegion::has_ipv6);
     return tally.text() + " from " + world_.places[record_.clients[client].place].name +
-           (record_.clients[client].is_ipv6 ? " by IPv6" : "") + " failed " +
+           (is_ipv6 ? " by IPv6" : "") + " failed " +
            (region == kNoRegion ? "for lack of a region's address" : "in " + world_.regions[region].name);
   }
 

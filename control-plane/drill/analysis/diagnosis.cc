@@ -51,7 +51,7 @@ class CauseFinder {
     for (const std::string& warning : evidence_.lab_warnings)
       found.push_back({kNoEffectLabel, warning, "", "This run says nothing about that fault."});
     if (std::optional<FailureCause> shortage = detect_failover_capacity_gap(setup_, name_);
-        shortage && loses_region()) {
+        shortage && (loses_region() || evidence_.answer_us)) {
       // Mention the capacity shortage without failing this drill. `meridian drill all` reports capacity in a
       // separate row.
       shortage->is_flaw = false;

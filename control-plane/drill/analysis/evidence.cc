@@ -6,7 +6,7 @@
 namespace meridian::drill {
 namespace {
 
-// Failures that are further apart than this are unrelated.
+// Frequent failures that are further apart than this are unrelated.
 constexpr std::int64_t kFailureGapUs = 3 * kSecondUs;
 
 using FailedSamples = std::vector<const RequestSample*>;
@@ -18,17 +18,32 @@ bool follows_dns(const SimulatedClient& client, const RequestSample& sample) {
   return client.kind == ClientKind::kNewConnection || sample.outcome != RequestOutcome::kServerError;
 }
 
+// Returns the pause after which the sorted failures have ended. Packet loss fails only some requests, and so
+// has longer pauses than an outage.
+std::int64_t ending_pause_us(const FailedSamples& failed) {
+  constexpr std::size_t kMinPauses = 4;
+  constexpr std::int64_t kMedians = 6;  // independent failures exceed this in one pause of 64
+  std::vector<std::int64_t> pauses_us;
+  for (std::size_t i = 1; i < failed.size(); ++i) {
+    if (const std::int64_t pause_us = failed[i]->planned_us - failed[i - 1]->planned_us; pause_us > 0)
+      pauses_us.push_back(pause_us);
+  }
+  if (pauses_us.size() < kMinPauses) return kFailureGapUs;
+  std::ranges::sort(pauses_us);
+  return std::max(kFailureGapUs, kMedians * pauses_us[(pauses_us.size() - 1) / 2]);
+}
+
 // Sorts the failed requests by time and drops isolated late failures, which a busy machine causes even
 // without a fault.
 void drop_isolated_failures(FailedSamples& failed, std::int64_t fault_us) {
-  std::sort(failed.begin(), failed.end(),
-            [](const RequestSample* a, const RequestSample* b) { return a->planned_us < b->planned_us; });
+  std::ranges::sort(failed, {}, &RequestSample::planned_us);
+  const std::int64_t max_pause_us = ending_pause_us(failed);
   while (!failed.empty()) {
     // Clients that share a request each have a sample of it.
     const std::int64_t last_us = failed.back()->planned_us;
     const auto earlier = std::find_if(failed.rbegin(), failed.rend(),
                                       [&](const RequestSample* each) { return each->planned_us < last_us; });
-    if (last_us - (earlier == failed.rend() ? fault_us : (*earlier)->planned_us) <= kFailureGapUs) return;
+    if (last_us - (earlier == failed.rend() ? fault_us : (*earlier)->planned_us) <= max_pause_us) return;
     failed.erase(earlier.base(), failed.end());
   }
 }
@@ -103,7 +118,7 @@ FaultEvidence collect_evidence(const DrillTopology& world, const DrillMeasuremen
   evidence.last_failure_us = std::min(time_to_last_us(failed, record), evidence.fault_us);
   evidence.stale_last_failure_us = std::min(time_to_last_us(stale, record), evidence.fault_us);
   evidence.has_recovered = failed.empty() || evidence.fault_us - evidence.last_failure_us >
-                                                 std::min(kFailureGapUs, evidence.fault_us / 4);
+                                                 std::min(ending_pause_us(failed), evidence.fault_us / 4);
   const std::string& region =
       world.regions[describe_last_failures(failed, record, world.regions.size(), evidence)].name;
   if (region != evidence.region)

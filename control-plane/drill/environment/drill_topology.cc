@@ -145,6 +145,7 @@ Result<void> read(JsonObjectReader& top, DrillTopology& world) {
     DrillRegion& region = world.regions.emplace_back();
     region.name = name_in(fields);
     region.network = fields.read_string_or("network", "", kMaxBytes);
+    region.has_ipv6 = fields.read_bool_or("ipv6", true);
     return read_edges(fields, region.name, region);
   });
   if (!done) return done;

@@ -30,6 +30,7 @@ struct DrillRegion {
   // load while the drill drains a region. Both are in requests/s, and are set only for real fleets, not labs.
   double capacity = 0;
   double expected = 0;
+  bool has_ipv6 = true;  // if false, the clients with IPv6 fall back to IPv4
 };
 
 struct DrillOrigin {

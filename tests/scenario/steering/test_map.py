@@ -84,6 +84,8 @@ def test_every_what_if_names_the_sites_without_a_region(meridian, document):  # 
         assert json.loads(meridian("--output", "json", "map", *words).stdout)["sites_without_region"] == ["bank"]
     for words in ([one, "--drain", "eu-west"], [two, "--drain", "us-east", "--drain", "eu-west"]):
         assert "1 site would have no region: bank" in meridian("map", "show", *words).stderr
+    refusals = [meridian("map", "show", one, "--drain", "eu-west", flag, "us-east", flag, "ap-south").stderr for flag in ("--drain", "--dead")]
+    assert all("With all given regions out, 2 sites would have no region" in each for each in refusals), refusals
     assert "no region" not in meridian("map", "show", two, "--dead", "eu-west").stdout
 
 

@@ -214,6 +214,22 @@ TEST(DrillEvidence, PartialFailuresCountUntilTheLastOne) {
   EXPECT_FALSE(seen.fails_elsewhere);
 }
 
+TEST(DrillEvidence, RareFailuresThatContinueAreNoRecovery) {
+  for (std::int64_t period_us = kSecondUs; period_us <= 8 * kSecondUs; period_us += kSecondUs / 2) {
+    for (const std::int64_t end_us : {35 * kSecondUs, 70 * kSecondUs}) {
+      SmallDrill drill;
+      drill.record.samples.clear();
+      drill.record.fault_us = 0;
+      drill.record.heal_us = drill.record.end_us = 70 * kSecondUs;
+      for (std::int64_t at_us = 0; at_us < end_us; at_us += period_us)
+        drill.record.samples.push_back({0, 20'000, at_us, kHome, kNoRegion, RequestOutcome::kTimedOut, true});
+      const FaultEvidence seen = collect_evidence(small_world(), drill.record, {});
+      EXPECT_EQ(seen.has_recovered, end_us < drill.record.heal_us) << period_us;
+      EXPECT_GE(seen.last_failure_us, end_us - period_us) << period_us;
+    }
+  }
+}
+
 TEST(DrillEvidence, IgnoresOneLateFailureAndClientsWithOldAnswers) {
   SmallDrill drill;
   drill.record.clients[1].kind = ClientKind::kStaleDns;
@@ -270,6 +286,15 @@ TEST(DrillSetup, LossOfARegionNamesSitesThatWereNotDrilled) {
   }
   seen.closed_regions = {"eu"};
   EXPECT_EQ(cause_labels(setup, seen), "sites without a region!");
+}
+
+TEST(DrillDiagnosis, AnyFaultThatMovesClientsNeedsSpareCapacity) {
+  FaultEvidence seen = harmless_fault(Fault::kBrownout);
+  auto setup = sound_setup();
+  setup.regions[0].excess = 10;
+  EXPECT_EQ(cause_labels(setup, seen), "");
+  seen.answer_us = kSecondUs;
+  EXPECT_EQ(cause_labels(setup, seen), "too little spare capacity");
 }
 
 TEST(DrillSetup, ComputesExcessLoadFromTheSteeringPlan) {
