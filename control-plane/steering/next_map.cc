@@ -158,7 +158,8 @@ Result<void> check_drain_capacity(const SteeringMap& map, const SteeringSnapshot
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 "there is no region '" + std::string(region) + "'");
   }
-  TrafficAssignment plan(world, map, ramps(carry_over_regions(map, world, now), now));
+  // A slow start delays the clients' move, but takes no capacity away.
+  TrafficAssignment plan(world, map, std::vector<unsigned>(world.regions().size(), 100));
   const double served = plan.region_load(*id);
   SteeringSnapshot drained = now;
   for (Region& each : drained.regions) each.draining = each.draining || each.name == region;

@@ -320,6 +320,14 @@ TEST(CheckDrain, RefusesWithFiguresWhatOthersCannotCarry) {
   EXPECT_THAT(check_drain_capacity(full, fleet, "sq").error().context, HasSubstr("no region 'sq'"));
 }
 
+TEST(CheckDrain, CountsTheCapacityOfRegionsThatHaveJustReturned) {
+  SteeringSnapshot fleet = three_regions();
+  fleet.regions[0].health = fleet.regions[1].health = RegionHealthState::kDead;
+  const SteeringMap outage = compute_next_steering_map(SteeringMap(), fleet);
+  fleet.regions[0].health = fleet.regions[1].health = RegionHealthState::kUp;
+  EXPECT_TRUE(check_drain_capacity(compute_next_steering_map(outage, fleet), fleet, "br"));
+}
+
 TEST(CheckDrain, RefusesTheOnlyRegionOfASite) {
   SteeringSnapshot fleet = three_regions();
   fleet.classes.push_back({{{"br"}, {}}, {}});
