@@ -1,4 +1,5 @@
 // The part of join_setup.h that reading the command line needs.
+#include <algorithm>
 #include <utility>
 
 #include "config/check/check_parts.h"
@@ -8,6 +9,21 @@
 #include "lib/net/socket/local_address.h"
 
 namespace meridian::name_server {
+namespace {
+
+// Returns the address to listen on, or an invalid one. It is never the wildcard address, because a local
+// resolver often has port 53 on a loopback address.
+SocketAddress derive_listen_address(const std::vector<std::string>& servers) {
+  if (const SocketAddress own = config::local_address_towards_servers(servers); own.is_valid()) return own;
+  if (const SocketAddress own = default_local_address(); !config::is_loopback(own)) return own;
+  // The control plane's name may not resolve, which must not keep the saved zone from being served.
+  std::vector<SocketAddress> all = addresses_of_machine();
+  std::erase_if(all,
+                [](const SocketAddress& each) { return config::is_loopback(each) || is_link_local(each); });
+  return all.empty() ? SocketAddress() : std::ranges::min(all, {}, &SocketAddress::family);
+}
+
+}  // namespace
 
 Result<DnsJoinPlan> complete_dns_config(const DnsJoinFlags& flags, config::DnsConfig& config) {
   constexpr std::uint16_t kDnsPort = 53;
@@ -34,17 +50,11 @@ Result<DnsJoinPlan> complete_dns_config(const DnsJoinFlags& flags, config::DnsCo
     problem = config::parse_address_option("--listen", flags.listen[i], config.listen.emplace_back().address);
   if (!problem.empty()) return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(problem));
   if (config.listen.empty()) {
-    // Avoid the wildcard address, because a local resolver often has port 53 on a loopback address.
-    SocketAddress own = config::local_address_towards_servers(control.servers);
-    if (!own.is_valid()) {
-      own = default_local_address();
-      // The machine may still be booting. A restart finds the address, whereas a loopback listener would
-      // stay.
-      if (config::is_loopback(own))
-        return fail(ErrorCode::kUnavailable, ErrorSource::kOperator,
-                    "this machine has no route to the control plane yet, so its address is unknown; retry, "
-                    "or give --listen");
-    }
+    SocketAddress own = derive_listen_address(control.servers);
+    // The machine may still be booting. A restart finds the address, whereas a loopback listener would stay.
+    if (!own.is_valid())
+      return fail(ErrorCode::kUnavailable, ErrorSource::kOperator,
+                  "this machine has no network address yet; retry, or give --listen");
     own.set_port(kDnsPort);
     plan.derives_address = true;
     config.listen.emplace_back().address = own;

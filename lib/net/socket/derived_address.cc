@@ -22,11 +22,8 @@ SocketAddress DerivedAddress::find_replacement(const SocketAddress& preferred) c
   if (is_own_address(first_)) return declared == first_ ? SocketAddress() : first_;
   if (is_own_address(declared)) return {};
   // The kernel chooses a link-local source while an interface waits for its next address.
-  static const Cidr ipv4_link = *Cidr::parse("169.254.0.0/16"), ipv6_link = *Cidr::parse("fe80::/10");
   for (const SocketAddress& each : {preferred, local_address_towards(declared.ip())}) {
-    if (each.family() == first_.family() && !ipv4_link.contains(each) && !ipv6_link.contains(each) &&
-        is_own_address(each))
-      return each;
+    if (each.family() == first_.family() && !is_link_local(each) && is_own_address(each)) return each;
   }
   return {};
 }

@@ -75,4 +75,9 @@ bool is_own_address(const SocketAddress& address) {
          std::ranges::count(addresses_of_machine(), ip, &SocketAddress::ip) > 0;
 }
 
+bool is_link_local(const SocketAddress& address) {
+  static const Cidr ipv4 = *Cidr::parse("169.254.0.0/16"), ipv6 = *Cidr::parse("fe80::/10");
+  return ipv4.contains(address) || ipv6.contains(address);
+}
+
 }  // namespace meridian

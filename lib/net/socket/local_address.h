@@ -16,5 +16,6 @@ SocketAddress default_local_address();
 // Returns the addresses of all interfaces, or none if the kernel does not list them.
 std::vector<SocketAddress> addresses_of_machine();
 bool is_own_address(const SocketAddress& address);
+bool is_link_local(const SocketAddress& address);
 
 }  // namespace meridian

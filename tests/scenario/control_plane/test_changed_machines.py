@@ -307,3 +307,31 @@ def test_region_that_admits_only_the_fleet_is_reported(machines):  # noqa: F811
     until(lambda: not resolve_and_report())
     for each in clients:
         each.stop()
+
+
+@pytest.mark.long
+def test_edge_that_has_lost_the_fleet_and_the_origin_fails_its_health_url(machines):  # noqa: F811
+    def health(edge):
+        return machines.run("fra-2", f"curl -s -m 2 http://{MACHINES[edge]}/.well-known/meridian/health").stdout.strip()
+
+    def change_rules(verb):
+        for name in ("control", "fra-1", "ns1", "world"):
+            machines.must(name, f"ip rule {verb} to {MACHINES['nyc-1']} blackhole")
+
+    start_two_regions(machines, MACHINES["nyc-1"])
+    until(lambda: machines.must("control", "meridian region list").count(" up ") == 2)
+    change_rules("add")
+    until(lambda: health("nyc-1") == "address is failing or draining")
+    assert health("fra-1") == "ok"
+    change_rules("del")
+    until(lambda: health("nyc-1") == "ok")
+
+
+def test_name_server_restarts_without_a_route_to_the_control_plane(machines):  # noqa: F811
+    _, _, token = init(machines)
+    server = machines.start("ns1", f"meridian-dns --join {token}")
+    until(lambda: resolve(machines, MACHINES["ns1"]))
+    server.stop()
+    machines.must("ns1", f"ip route del default && ip route add {MACHINES['world']} dev eth0")
+    machines.start("ns1", f"meridian-dns --join {token}")
+    until(lambda: resolve(machines, MACHINES["ns1"]))
