@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/derived/announced.h"
+#include "config/load/join_options.h"
 #include "control-plane/cli/output/output.h"
 #include "lib/base/bounded_file.h"
 
@@ -148,6 +149,22 @@ std::string bgp_session_settings(const config::AnnounceConfig& announce) {
   return generate_bird_config({same}, std::vector<std::string>(announce.bgp->routers.size()));
 }
 
+// `meridian-edge --join` supplies the keys that such a file lacks. BIRD needs none of their values.
+Result<config::EdgeConfig> load_own_or_joining_config(const std::string& file) {
+  if (Result<config::EdgeConfig> own = config::load_edge_config(file)) return own;
+  config::Warnings unread;
+  return config::load_joining_edge_config(file, unread, [](config::EdgeConfig& config) -> Result<void> {
+    if (!config.control) config.control.emplace();
+    if (config.control->servers.empty()) config.control->servers = {"https://localhost:7400"};
+    config.control->data_folder = config.control->join_token_file = "/unused";
+    config.allow_files.clear();
+    if (!config.listen.empty()) return {};
+    for (const char* const any : {"0.0.0.0", "::"})
+      config.listen.emplace_back().address = *SocketAddress::from_ip(any, 80);
+    return {};
+  });
+}
+
 }  // namespace
 
 std::string generate_bird_config(const std::vector<config::AnnounceConfig>& edges,
@@ -192,7 +209,7 @@ Result<void> print_bird_config(const CliOptions& options) {
   std::vector<config::AnnounceConfig> edges;
   std::vector<std::string> passwords;
   for (const std::string& file : options.files) {
-    auto config = config::load_edge_config(file);
+    auto config = load_own_or_joining_config(file);
     if (!config) return Failure(config.error());
     if (!config->announce || !config->announce->bgp)
       return make_user_error(file + ": `announce.bgp` is missing; it says which routers get the addresses");

@@ -336,6 +336,11 @@ sites: [ {{ hosts: ["*"], origins: [ {{ url: "http://127.0.0.1:3000" }} ] }} ]
         assert refused.returncode == 1 and said in refused.stderr
 
 
+def test_bird_is_configured_from_the_file_of_a_joined_edge(tmp_path):
+    (tmp_path / "edge.yaml").write_text("announce: { addresses: [ 192.0.2.10 ], bgp: { as: 64500, routers: [ { as: 64501, addresses: [ 10.0.0.1 ] } ] } }")
+    assert "192.0.2.10/32" in accepted_by_bird(tmp_path, tmp_path / "edge.yaml")
+
+
 def test_an_address_that_cannot_be_the_machines_own_is_refused(tmp_path):
     (tmp_path / "edge.yaml").write_text("""
 listen: [ { address: ":80" } ]
