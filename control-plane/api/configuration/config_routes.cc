@@ -265,10 +265,13 @@ void ConfigRoutes::apply_validated_config(const ApiRequest& request, ValidatedCo
   const wire::Rollout* const rollout = config.current_fleet_config().rollout();
   if (rollout != nullptr &&
       !(rollout->is_halted && config.current_fleet_config().stable_version() == nullptr)) {
-    return request.respond(
-        problem_response(409, "rolling-out",
-                         "Version " + std::to_string(rollout->config_version.version) +
-                             " is still being rolled out: wait until it finishes, or roll it back first."));
+    return request.respond(problem_response(
+        409, "rolling-out",
+        "Version " + std::to_string(rollout->config_version.version) +
+            (rollout->is_halted
+                 ? " is halted: run `meridian config resume` or `meridian config rollback` first. `meridian "
+                   "config status` says why."
+                 : " is still being rolled out: wait until it finishes, or roll it back first.")));
   }
   entry.baseline_ppm = parts_.rollout.baseline_error_rate_ppm(entry.plan.min_requests);
   append_config_version(request, like, std::move(entry), is_wanted);

@@ -97,8 +97,10 @@ Result<std::unique_ptr<ApiSession>> ApiSession::open(const SavedLogin& login,
     servers.push_back(*std::move(server));
   }
   std::unique_ptr<Resolver> resolver = Resolver::create(**loop, {});
-  return std::unique_ptr<ApiSession>(
+  std::unique_ptr<ApiSession> session(
       new ApiSession(*std::move(loop), std::move(resolver), std::move(servers), login.token));
+  session->server_urls_ = login.servers;
+  return session;
 }
 
 Result<std::unique_ptr<ApiSession>> ApiSession::open_socket(const std::string& path) {
@@ -154,7 +156,7 @@ Result<http::ClientResponse> ApiSession::send_to_any_node(
     const std::int64_t began_ms = loop_->clock().mono_ms();
     Result<http::ClientResponse> answer = send_once();
     if (!may_repeat_request(request, answer)) return answer;
-    if (tries >= nodes_.size()) {
+    if (tries + skipped_until_ms_.size() >= nodes_.size()) {
       restart_wait_ms_ -= loop_->clock().mono_ms() - began_ms + kPauseMs;
       const bool is_permanent = !answer && answer.error().code == ErrorCode::kInvalid;
       if (restart_wait_ms_ < 0 || is_permanent || is_past_deadline()) return answer;
@@ -178,18 +180,32 @@ Result<http::ClientResponse> ApiSession::send(const http::ClientRequest& request
 }
 
 // Selects the first ready node, so that a hung or disconnected node cannot use up the command's timeout. If
-// none is ready, uses the first, which then reports the reason.
+// none is ready, uses those that have answered, which then report the reason.
 void ApiSession::select_ready_node() {
   if (nodes_.size() == 1 || std::exchange(has_chosen_, true)) return;
   http::ClientRequest probe;
   probe.method = "GET";
   probe.target = "/readyz";
   probe.timeout_ms = kReadinessTimeoutMs;
-  for (std::size_t i = 0; i < nodes_.size(); ++i) {
+  bool has_answer = false;
+  for (node_ = 0; node_ < nodes_.size(); ++node_) {
     const Result<http::ClientResponse> answer = send(probe);
     if (answer && answer->status == 200) return;
-    switch_to_next_node();
+    has_answer = has_answer || answer;
+    if (!answer && answer.error().code == ErrorCode::kTimeout)
+      skipped_until_ms_[node_] = loop_->clock().mono_ms() + kTimeoutMs;
   }
+  if (!has_answer) skipped_until_ms_.clear();
+  node_ = nodes_.size() - 1;
+  switch_to_next_node();
+}
+
+void ApiSession::switch_to_next_node() {
+  std::erase_if(skipped_until_ms_,
+                [this](const auto& each) { return each.second <= loop_->clock().mono_ms(); });
+  do {
+    node_ = (node_ + 1) % nodes_.size();
+  } while (skipped_until_ms_.contains(node_));
 }
 
 Result<wire::Json> ApiSession::post_idempotent(const std::string& target, const std::string& body,

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -29,6 +30,8 @@ class ApiSession {
                                                                 const std::string& certificate_name = {});
   // Opens a session with an edge that has no control plane.
   [[nodiscard]] static Result<std::unique_ptr<ApiSession>> open_socket(const std::string& path);
+  // The URLs of the login; empty for an edge's socket.
+  const std::vector<std::string>& server_urls() const { return server_urls_; }
   bool is_local() const { return !nodes_.front()->server().socket_path.empty(); }
 
   // Sends one request and returns the response's JSON. For an API error, the message is the problem's
@@ -75,13 +78,15 @@ class ApiSession {
                       const std::function<bool(std::string_view)>& on_chunk);
   http::HttpClient& current_node_client() { return *nodes_[node_]; }
   void select_ready_node();
-  void switch_to_next_node() { node_ = (node_ + 1) % nodes_.size(); }
+  void switch_to_next_node();
 
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;
   std::vector<std::unique_ptr<http::HttpClient>> nodes_;
+  std::vector<std::string> server_urls_;
   std::size_t node_ = 0;
   bool has_chosen_ = false;
+  std::map<std::size_t, std::int64_t> skipped_until_ms_;  // by node; never holds all of them
   const std::string token_;
   std::int64_t deadline_ms_ = INT64_MAX;
   std::int64_t restart_wait_ms_ = 0;  // the remaining time

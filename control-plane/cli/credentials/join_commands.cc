@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "control-plane/cli/output/table.h"
 #include "lib/base/bounded_file.h"
 #include "lib/base/private_file.h"
+#include "lib/wire/fleet_join.h"
 
 namespace meridian::cli {
 namespace {
@@ -47,6 +49,22 @@ Result<void> accept_existing_join_token(const CliOptions& options, const wire::J
   return {};
 }
 
+// A node without `nodes` names only the address at which it was asked, so the machines would depend on it.
+Result<wire::Json> add_other_nodes(const wire::Json& made, const std::vector<std::string>& login_servers) {
+  const std::string old_token = json_member_text(made, "token");
+  Result<wire::ReusableJoinToken> token = wire::parse_reusable_join_token(old_token);
+  if (!token || token->servers.size() != 1) return made;
+  std::vector<std::string> servers;
+  for (std::string url : login_servers) {
+    if (url.ends_with('/')) url.pop_back();
+    if (wire::is_join_server_url(url) && servers.size() < wire::kMaxJoinServers) servers.push_back(url);
+  }
+  if (!std::ranges::contains(servers, token->servers.front())) return made;
+  token->servers = std::move(servers);
+  std::string text = made.to_text();
+  return wire::Json::parse(text.replace(text.find(old_token), old_token.size(), serialize(*token)));
+}
+
 Result<void> make_join_token(ApiSession& session, const CliOptions& options) {
   if (options.join.exist_ok) {
     const auto tokens = session.fetch_all_pages(kJoinTokensPath, "join_tokens");
@@ -57,9 +75,10 @@ Result<void> make_join_token(ApiSession& session, const CliOptions& options) {
     }
   }
   if (auto checked = check_join_token_file(options); !checked) return checked;
-  const auto made = session.request_json(
+  auto made = session.request_json(
       "POST", kJoinTokensPath + std::string(options.is_new_region ? "?new_region=true" : ""),
       join_token_request_body(options));
+  if (made && options.servers.empty()) made = add_other_nodes(*made, session.server_urls());
   if (!made) return Failure(made.error());
   return deliver_join_token(options, *made,
                             "Start each machine with `meridian-" + join_token_role(options) +
