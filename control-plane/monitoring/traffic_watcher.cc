@@ -181,10 +181,12 @@ void TrafficWatcher::watch_canary(std::uint64_t version, const std::set<std::str
   }
 }
 
-std::string TrafficWatcher::find_canary_regression(std::uint64_t version, double budget) const {
+std::string TrafficWatcher::find_canary_regression(
+    std::uint64_t version, double budget, const std::map<std::string, std::string>& suspicions) const {
   if (version != canary_version_) return {};
   for (const auto& [site, comparison] : canaries_) {
     if (std::string why = comparison.find_regression(budget); !why.empty()) return why.insert(0, site + ": ");
+    if (budget < 1 && suspicions.contains(site)) return site + ": " + suspicions.at(site);
   }
   return {};
 }

@@ -37,8 +37,9 @@ class TrafficWatcher {
   // Begins to compare the changed sites at the edges that run `version`. Without sites, it ends the
   // comparison.
   void watch_canary(std::uint64_t version, const std::set<std::string>& sites);
-  // Returns how the version harms a site, or "".
-  std::string find_canary_regression(std::uint64_t version, double budget) const;
+  // Returns how the version harms a site, or "". See RolloutEvaluator::SiteComparison.
+  std::string find_canary_regression(std::uint64_t version, double budget,
+                                     const std::map<std::string, std::string>& suspicions) const;
 
  private:
   void save_baselines(std::size_t max_sites);

@@ -1,5 +1,6 @@
 #include "control-plane/rollout/rollout_edge_status.h"
 
+#include "lib/wire/detour.h"
 #include "lib/wire/problem_catalogue.h"
 
 namespace meridian::control {
@@ -16,6 +17,7 @@ RolloutEdgeReport to_rollout_report(const wire::EdgeStatusReport& report) {
   for (const wire::ObservedProblem& problem : report.problems) {
     if (problem.kind == wire::describe_problem(wire::ProblemKind::kHostNotServed).name)
       part.lost_host = problem.subject;
+    if (wire::names_detour(problem.cause)) part.detours.push_back(problem);
   }
   return part;
 }

@@ -21,6 +21,7 @@ struct RolloutEdgeReport {
   std::uint64_t errors = 0;
   std::optional<std::uint64_t> unknown_host_requests = {};  // nullopt from an older release
   std::string lost_host = {};  // the subject of the edge's problem `host-not-served`, if it has one
+  std::vector<wire::ObservedProblem> detours = {};  // the problems for which other edges fetch in its place
 };
 
 RolloutEdgeReport to_rollout_report(const wire::EdgeStatusReport& report);

@@ -92,6 +92,21 @@ bool RolloutEvaluator::must_wait_for_edge(std::int64_t now_ms, const RolloutEdge
   return edge.last_report_ms + silent_ms_ >= began_ms_;
 }
 
+// A canary that cannot use its origin has no errors while edges with the old version fetch for it.
+RolloutEvaluator::Suspicions RolloutEvaluator::find_new_detours(
+    std::int64_t now_ms, std::span<const RolloutEdgeStatus> edges) const {
+  constexpr std::int64_t kLeadMs = 2000;  // an edge can have the version before this node notices the stage
+  Suspicions found;
+  for (const RolloutEdgeStatus& edge : edges) {
+    if (has_stopped_reporting(now_ms, edge) || edge.report->config_version != version_) continue;
+    for (const wire::ObservedProblem& each : edge.report->detours) {
+      if (std::cmp_less(each.age_ms, edge.last_report_ms - began_ms_ + kLeadMs))
+        found.try_emplace(each.site, "at " + edge.name + ", " + each.cause);
+    }
+  }
+  return found;
+}
+
 bool RolloutEvaluator::has_finished_startup_wait(std::int64_t now_ms,
                                                  std::span<const RolloutEdgeStatus> edges) const {
   const auto has_reported = [](const RolloutEdgeStatus& edge) { return edge.report || edge.is_absent; };
@@ -156,7 +171,8 @@ RolloutDecision RolloutEvaluator::decide_next_step(std::int64_t now_ms,
   if (rollout->plan.stages[rollout->stage].wait_ms > 0) {
     std::string why = find_lost_hosts(progress.responses, rollout->plan);
     if (why.empty() && compare_sites_)
-      why = compare_sites_(version_, static_cast<double>(rollout->plan.error_budget_ppm) / 1e6);
+      why = compare_sites_(version_, static_cast<double>(rollout->plan.error_budget_ppm) / 1e6,
+                           find_new_detours(now_ms, edges));
     if (!why.empty())
       return {on_failure, why + "; if that is intended, apply with a higher --error-budget", {}};
   }

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -66,8 +67,10 @@ class RolloutEvaluator {
   }
 
   // Returns how the version harms one of the sites that it changes, or "". `budget` is the plan's, as a
-  // share.
-  using SiteComparison = std::function<std::string(std::uint64_t version, double budget)>;
+  // share. `suspicions` are harms, by site, that count if the version changes that site.
+  using Suspicions = std::map<std::string, std::string>;
+  using SiteComparison =
+      std::function<std::string(std::uint64_t version, double budget, const Suspicions& suspicions)>;
   void set_site_comparison(SiteComparison compare) { compare_sites_ = std::move(compare); }
 
   // Records the edges' latest reports. Call regularly on every node, even when no rollout is active.
@@ -91,6 +94,7 @@ class RolloutEvaluator {
   RolloutDecision decide_stage_advance(const wire::Rollout& rollout,
                                        std::span<const RolloutEdgeStatus> edges) const;
 
+  Suspicions find_new_detours(std::int64_t now_ms, std::span<const RolloutEdgeStatus> edges) const;
   bool has_finished_startup_wait(std::int64_t now_ms, std::span<const RolloutEdgeStatus> edges) const;
   bool must_wait_for_edge(std::int64_t now_ms, const RolloutEdgeStatus& edge, std::uint64_t version) const;
 

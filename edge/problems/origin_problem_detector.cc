@@ -5,6 +5,7 @@
 #include <string>
 
 #include "lib/base/calendar_date.h"
+#include "lib/wire/detour.h"
 
 namespace meridian::edge {
 namespace {
@@ -40,8 +41,7 @@ std::string describe_diverted_requests(upstream::SharedUpstreamGroup& group, std
            " to this edge, but serves other edges; the edge fetches through them";
   }
   name = group.route_breakers().find_diverted_class(upstream::SharedUpstreamGroup::kDirectRoute, now_ms);
-  return name.empty() ? name
-                      : "`" + name + "` fails from this edge; it sends those requests through another region";
+  return name.empty() ? name : "`" + name + "` fails from this edge; " + std::string(wire::kDivertedCause);
 }
 
 }  // namespace
@@ -148,7 +148,7 @@ std::optional<DetectedProblem> OriginProblemDetector::find_problem(upstream::Sha
       problem.kind = fault->kind;
     } else if (diverted.empty()) {
       problem.cause += has_failover ? "; the site's other origins take its requests"
-                                    : "; the edge fetches through other edges";
+                                    : "; " + std::string(wire::kRelayedCause);
     }
     if (!diverted.empty()) problem.cause += "; " + diverted;
     return problem;

@@ -119,6 +119,26 @@ const wire::RolloutStage kCanary{{}, {{"canary", "yes"}}, 10'000};
 const wire::RolloutStage kEurope{{"eu"}, {}, 30'000};
 const wire::RolloutStage kAll{{}, {}, 5'000};
 
+TEST(RolloutCore, OnlyADetourThatBeginsAtACanaryIsHeldAgainstTheVersion) {
+  for (const std::size_t edge : {0U, 1U}) {
+    for (const std::uint64_t age_ms : {1000U, 60'000U}) {
+      Fleet fleet({kCanary, kAll});
+      fleet.core->set_site_comparison([](std::uint64_t, double, const auto& suspicions) {
+        return suspicions.contains("shop") ? suspicions.at("shop") : "";
+      });
+      fleet.begin();
+      ASSERT_EQ(fleet.pass(1000).kind, Kind::kNone);
+      wire::EdgeStatusReport report;
+      report.problems = {
+          {"origin-degraded", "shop", "", "app", "refused; the edge fetches through other edges", age_ms},
+          {"origin-degraded", "shop", "", "spare", "the origin is slow", 1}};
+      fleet.edges[edge].seen.report->detours = to_rollout_report(report).detours;
+      EXPECT_EQ(fleet.pass(11'000).kind, edge == 0 && age_ms == 1000 ? Kind::kRollBack : Kind::kStage)
+          << edge << " " << age_ms;
+    }
+  }
+}
+
 TEST(RolloutCore, GoesOnStageByStageAndWaits) {
   Fleet fleet({kCanary, kEurope, kAll});
   fleet.begin();
