@@ -62,9 +62,17 @@ Result<void> RouteAnnouncer::reconcile_addresses() {
   std::vector<AddressState> next;
   next.reserve(desired_.all.size());
   for (const DesiredBgpAnnouncement& entry : desired_.all)
-    next.push_back({entry.address, std::min(entry.preference, max_preference_), 0});
+    next.push_back({entry.address, std::min(entry.preference, max_preference_), 0,
+                    !std::ranges::contains(config_.addresses, entry.address)});
   for (const AddressState& old : address_states_) {
     if (find_address_state(old.address, next) != nullptr) continue;
+    // A region answers probes before its BGP sessions are back, so its stand-in stays the last resort.
+    constexpr std::int64_t kHandBackMs = 30'000;
+    const std::int64_t low_until_ms = old.is_stand_in ? now_ms + kHandBackMs : old.low_until_ms;
+    if (low_until_ms > now_ms) {
+      next.push_back({old.address, std::min(RoutePreference::kLow, max_preference_), 0, false, low_until_ms});
+      continue;
+    }
     // This address is no longer wanted. Withdraw its route, but keep it assigned to this machine for
     // `settle_ms`, because clients arrive until all routers have seen the withdrawal.
     const std::int64_t until_ms = old.until_ms == 0 ? now_ms + config_.settle_ms : old.until_ms;
@@ -79,6 +87,7 @@ Result<void> RouteAnnouncer::reconcile_addresses() {
   std::int64_t wake_ms = on_withdrawn_ ? changed_ms_ + config_.settle_ms : INT64_MAX;
   for (const AddressState& state : address_states_) {
     if (state.until_ms != 0) wake_ms = std::min(wake_ms, state.until_ms);
+    if (state.low_until_ms != 0) wake_ms = std::min(wake_ms, state.low_until_ms);
   }
   timer_.cancel();
   if (wake_ms != INT64_MAX) timer_.arm(std::max<std::int64_t>(wake_ms - now_ms, 1));

@@ -71,6 +71,8 @@ class RouteAnnouncer {
     SocketAddress address;
     config::RoutePreference preference = config::RoutePreference::kNone;
     std::int64_t until_ms = 0;  // removal time of a withdrawn address; 0 if the address stays
+    bool is_stand_in = false;
+    std::int64_t low_until_ms = 0;  // end of the route of an address that is handed back
   };
   const AddressState* find_address_state(const SocketAddress& address,
                                          const std::vector<AddressState>& among) const;

@@ -11,7 +11,7 @@ import pytest
 
 import scripted_control
 from bird import PATH, Bird, Routes, lan, router_config  # noqa: F401  (lan is a fixture)
-from conftest import PATIENCE_S, binary, tries, until
+from conftest import PATIENCE_S, binary, in_time, tries, until
 from edge_client import Askers, Client
 from edge_fixtures import Edge
 from scripted_control import ScriptedControl
@@ -258,6 +258,7 @@ sites: [ {{ name: www, hosts: ["*"], origins: [ {{ url: "{app.url}" }} ] }} ]
         self.server.hang_up()
 
 
+@pytest.mark.long
 def test_an_edge_follows_what_the_fleet_says(region, tmp_path):
     news = []
 
@@ -274,10 +275,10 @@ def test_an_edge_follows_what_the_fleet_says(region, tmp_path):
     at.routes.wait_for_last_resort(OTHER_NETWORK)
     assert at.ask(OTHER).status == 200
     edge.process.wait_for_error("cannot stand in for region us: 2001:db8:2::10 is in none of `announce.networks`")
-    news[0].say("up")
-    at.routes.wait_for_end(OTHER_NETWORK)
     news[0].say("up", is_draining=True)
     at.routes.wait_for_last_resort(NETWORK)
+    in_time(at.preferences(at.machines[0]).get(OTHER) == "low", "the stand-in keeps its route while the region's sessions return")
+    at.routes.wait_for_end(OTHER_NETWORK)
     assert at.ask().status == 200
     news[0].say("up")
     until(lambda: at.preferences(at.machines[0])[SERVICE] == "normal")
