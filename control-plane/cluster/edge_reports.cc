@@ -79,11 +79,14 @@ void EdgeReports::record_status_report(const wire::EdgeStatusReport& report, std
   const bool counts_anew = !is_same_run || report.requests < known.samples.back().requests ||
                            report.hits < known.samples.back().hits ||
                            report.errors < known.samples.back().errors;
-  if (counts_anew) known.samples.clear();
+  // The first report of an edge can have waited too, and only the next one shows that.
+  const bool was_misdated = !counts_anew && known.samples.size() == 1 &&
+                            report.sent_ms - known.report.sent_ms > 2 * (now_ms - known.received_ms);
+  if (counts_anew || was_misdated) known.samples.clear();
   // A report can wait in the network for as long as a partition lasts, so the edge's clock dates its
   // counters.
   std::int64_t counted_ms = now_ms;
-  if (!counts_anew && report.sent_ms > known.report.sent_ms) {
+  if (!known.samples.empty() && report.sent_ms > known.report.sent_ms) {
     const std::int64_t last_ms = known.samples.back().counted_ms;
     counted_ms = last_ms + std::min(now_ms - last_ms, report.sent_ms - known.report.sent_ms);
   }

@@ -62,6 +62,19 @@ TEST_F(EdgeReportsTest, WhereAnEdgeIs) {
   EXPECT_EQ(reports_.edge_liveness(edge, now_), Presence::kUnreachable);
 }
 
+TEST_F(EdgeReportsTest, ADelayedFirstReportCausesNoPeak) {
+  for (const std::int64_t delay_s : {2, 5, 45}) {
+    const std::string edge = "e" + std::to_string(delay_s);
+    for (const std::int64_t second : {std::int64_t{0}, delay_s, delay_s + 1}) {
+      wire::EdgeStatusReport made = report(edge, 1, static_cast<std::uint64_t>(8 * second));
+      made.sent_ms = kWall + 1000 * second;
+      now_ += second > delay_s ? 1000 : 20;
+      say(made);
+      EXPECT_NEAR(reports_.find(edge)->requests_per_s(), second > delay_s ? 8 : 0, 1) << second;
+    }
+  }
+}
+
 TEST_F(EdgeReportsTest, DelayedReportsAndClockStepsHardlyChangeTheRate) {
   constexpr std::int64_t kRate = 8;
   std::mt19937 dice(1);
