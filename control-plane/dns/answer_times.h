@@ -20,11 +20,12 @@ class AnswerTimes {
     if (region < times_s_.size() && times_s_[region].load(std::memory_order_relaxed) != now_s)
       times_s_[region].store(now_s, std::memory_order_relaxed);
   }
-  // Returns the regions of the answers in this second and the one before.
+  // Returns the regions of the answers in this second and the two before. A control node looks
+  // at the reports only every other second.
   std::vector<std::string> recent_regions(std::uint32_t now_s) const {
     std::vector<std::string> recent;
     for (std::size_t i = 0; i < regions_.size(); ++i) {
-      if (now_s - times_s_[i].load(std::memory_order_relaxed) <= 1) recent.push_back(regions_[i]);
+      if (now_s - times_s_[i].load(std::memory_order_relaxed) <= 2) recent.push_back(regions_[i]);
     }
     return recent;
   }

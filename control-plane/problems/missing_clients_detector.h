@@ -21,19 +21,20 @@ class MissingClientsDetector {
     // An edge that does not report may have requests.
     const bool is_explained = region.rate > 0 || region.map_share == 0 || !region.is_up || !region.is_serving;
     if (is_explained || step.end_ms > resolved_ms_ + region.ttl_ms + kMaxGapMs) resolved_s_ = 0;
+    if (resolved_s_ == 0) first_ms_ = step.end_ms;
     if (region.is_resolved) resolved_ms_ = step.end_ms;
     // While a fleet has no clients at all, only crawlers and monitors may be resolving its names.
     if (region.is_resolved && step.end_ms < fleet_active_until_ms_) resolved_s_ += step.seconds;
-    return resolved_s_ >= kMinResolvedSeconds;
+    return resolved_s_ >= kMinResolvedSeconds && step.end_ms - first_ms_ >= kMinDurationMs;
   }
 
  private:
-  // A single query counts for two seconds.
-  static constexpr double kMinResolvedSeconds = 20;
-  static constexpr std::int64_t kMaxGapMs = 60'000, kFleetIdleMs = 60'000;
+  // A single query counts for two to four seconds.
+  static constexpr double kMinResolvedSeconds = 10;
+  static constexpr std::int64_t kMinDurationMs = 20'000, kMaxGapMs = 60'000, kFleetIdleMs = 60'000;
 
   double resolved_s_ = 0;  // the time with answers since the last request
-  std::int64_t resolved_ms_ = 0, fleet_active_until_ms_ = INT64_MIN;
+  std::int64_t first_ms_ = 0, resolved_ms_ = 0, fleet_active_until_ms_ = INT64_MIN;
 };
 
 }  // namespace meridian::control

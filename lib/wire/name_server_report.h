@@ -51,7 +51,7 @@ struct NameServerReport {
   // The names that a configuration has removed, and that resolvers still ask for.
   std::vector<std::string> removed_names = {};
   std::vector<std::string> former_names = {};  // the same, for names that this server still answers
-  // The regions whose addresses resolvers have got within the last two seconds.
+  // The regions whose addresses resolvers have got within the last three seconds.
   std::vector<std::string> resolved_regions = {};
   bool operator==(const NameServerReport&) const = default;
 };

@@ -113,8 +113,8 @@ TEST_F(ResponderTest, RecordsTheRegionsThatResolversGet) {
   ask(query, "192.0.2.9");
   EXPECT_EQ(times.recent_regions(kNow_s), Regions{"west"});
   ask(query, "198.51.100.100", true);
-  EXPECT_EQ(times.recent_regions(kNow_s + 1), (Regions{"east", "west"}));
-  EXPECT_EQ(times.recent_regions(kNow_s + 2), Regions());
+  EXPECT_EQ(times.recent_regions(kNow_s + 2), (Regions{"east", "west"}));
+  EXPECT_EQ(times.recent_regions(kNow_s + 3), Regions());
 }
 
 TEST_F(ResponderTest, NegativeAnswersAreTheSameForAll) {
