@@ -294,6 +294,7 @@ void ControlNodeProcess::create_components() {
   api_->set_held_states(handlers_->held_states());
   api_->set_refused_machines(problems_->refused_machines());
   problems_->set_held_states(handlers_->held_states());
+  problems_->set_node_count(config_.etcd ? config_.nodes.size() : 0);
   if (config_.has_strict_access) api_->require_token_for_metrics();
 }
 

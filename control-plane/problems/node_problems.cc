@@ -123,6 +123,9 @@ void detect_edge_problems(const std::string& region, const RegionTotals& sum, co
       problem.severity = wire::ProblemSeverity::kNotice;
       problem.cause = "These edges have shut down. Those of a reusable token leave the fleet by themselves.";
     }
+    if (troubled.has_unheard)
+      problem.add_detail(
+          "Some have not reported since this node started, so their `control.servers` may lack it.");
     if (!troubled.silent.empty() && !troubled.has_unheard) problem.began_ms = troubled.silent_since_ms;
     problem.is_start_exact = true;
   }
@@ -161,8 +164,9 @@ std::vector<FleetProblem> detect_node_problems(const NodeProblemInput& input) {
         region != "other" && !input.steered_regions.empty() && !input.steered_regions.contains(region);
     if (drains.contains(region) && drains.at(region).drain.is_withheld) {
       if (found.size() == first_of_region)
-        found.push_back(make_region_problem(wire::ProblemKind::kRegionWithheld, region,
-                                            "The region has recovered, and `failback` is manual."));
+        found.push_back(make_region_problem(
+            wire::ProblemKind::kRegionWithheld, region,
+            "The region has recovered or was drained at the name servers, and `failback` is manual."));
     } else if (drains.contains(region) || is_removed || input.restarting_regions.contains(region) ||
                (kept != nullptr && kept->verdict.is_new)) {
       // Such a region gets no clients, so its edges may be stopped or still starting.

@@ -147,6 +147,7 @@ std::vector<FleetProblem> ProblemMonitor::detect_problems(std::vector<ReportingE
   if (restored) found.push_back(*std::move(restored));
   append(clocks_.detect_wrong_clocks(log_.local_node_name(), edges, name_servers_.clocks(evaluated_ms_)));
   append(refused_.detect(evaluated_ms_));
+  append(unreached_nodes_.detect(edges, evaluated_ms_));
   append(merge_reported_problems(edges, cleared));
   itemized_.name_servers = name_servers_.evaluate(found, evaluated_ms_);
   // Symptoms get start times too, which they keep if they outlast their cause.

@@ -23,6 +23,7 @@
 #include "control-plane/problems/refused_machines.h"
 #include "control-plane/problems/region_traffic_problems.h"
 #include "control-plane/problems/symptom_folder.h"
+#include "control-plane/problems/unreached_node_detector.h"
 #include "lib/net/loop/event_loop.h"
 
 namespace meridian::control {
@@ -55,6 +56,7 @@ class ProblemMonitor final : private EdgeReportObserver {
 
   void set_memory(ProblemMemory& memory) { memory_ = &memory; }
   void accept_region_traffic(const std::string& region) { region_traffic_.accept_traffic(region); }
+  void set_node_count(std::size_t nodes) { unreached_nodes_.set_node_count(nodes); }
   void set_held_states(HeldStates& held) { held_ = &held; }
   void set_origins(std::shared_ptr<const OriginsBySite> origins) { origins_ = std::move(origins); }
   bool has_site(const std::string& name) const { return origins_->contains(name); }
@@ -105,6 +107,7 @@ class ProblemMonitor final : private EdgeReportObserver {
   NameServerRoster name_servers_;
   RegionSituations situations_;
   RefusedMachines refused_;
+  UnreachedNodeDetector unreached_nodes_;
   ProblemOccurrences occurrences_;
   SymptomFolder folder_;
   FleetDiagnosis itemized_;  // before similar problems are combined, for the views of single sites

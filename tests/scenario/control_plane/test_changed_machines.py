@@ -254,6 +254,8 @@ def test_status_names_the_machines_that_the_control_node_refuses(machines):  # n
     namesake.stop()
     machines.start("nyc-1", f"meridian-edge --join {edge_token}")
     until(lambda: list(refused()) == [f"name server at {MACHINES['ns1']}"])
+    machines.must("control", "meridian edge revoke fra-1")
+    machines.start("fra-2", f"meridian-edge --join {edge_token} --name fra-1").wait_for_error("The edge fra-1 is revoked")
 
 
 def start_two_regions(machines, *us_addresses):  # noqa: F811
