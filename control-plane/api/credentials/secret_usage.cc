@@ -118,7 +118,10 @@ std::optional<ApiResponse> check_new_secret_value(const std::string& name, const
     return refuse(describe_secret_use(use) + ", and the new value " + defect + "." +
                   advice_on_split_key_pair(use.reference));
   }
-  if (!summarize_certificates(value)) return std::nullopt;
+  // A renewal keeps its names, and need not read the fleet's other certificates.
+  const auto before = summarize_certificates(find_old_value(name).value_or("")),
+             after = summarize_certificates(value);
+  if (!before || !after || std::ranges::is_permutation(before->names, after->names)) return std::nullopt;
   for (const wire::FleetConfigVersion* const version :
        running_versions_with_secrets(state.config_history())) {
     const auto document = document_of(*version);
