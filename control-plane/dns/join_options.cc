@@ -54,7 +54,8 @@ Result<DnsJoinPlan> complete_dns_config(const DnsJoinFlags& flags, config::DnsCo
     // The machine may still be booting. A restart finds the address, whereas a loopback listener would stay.
     if (!own.is_valid())
       return fail(ErrorCode::kUnavailable, ErrorSource::kOperator,
-                  "this machine has no network address yet; retry, or give --listen");
+                  "this machine has no route to the control plane yet, so its address is unknown; retry, or "
+                  "give --listen");
     own.set_port(kDnsPort);
     plan.derives_address = true;
     config.listen.emplace_back().address = own;
