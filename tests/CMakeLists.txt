@@ -72,7 +72,7 @@ function(meridian_tests name)
 endfunction()
 
 meridian_tests(quic_test IF QUIC_FOUND DIRS lib/quic lib/http/h3 LINK meridian_http3)
-meridian_tests(cli_test DIRS control-plane/cli control-plane/dns control-plane/drill control-plane/steering deploy/lab lib/steering lib/recovery
+meridian_tests(cli_test DIRS control-plane/cli control-plane/dns control-plane/drill control-plane/steering deploy/lab lib/steering lib/recovery lib/nodes
   SOURCES deploy/lab/packets.cc LINK meridian_name_server meridian_cli meridian_lab)
 meridian_tests(ssd_test OPTIMIZED DIRS edge/tiers/ssd edge/tiers/miss_ratio_curve bench/replay LINK meridian_replay)
 meridian_tests(health_test OPTIMIZED DIRS health/simulated

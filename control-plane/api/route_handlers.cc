@@ -5,7 +5,7 @@ namespace meridian::control {
 RouteHandlers::RouteHandlers(const Dependencies& parts)
     : held_(parts.loop, parts.log, parts.secret_cipher),
       recovery_({parts.log, held_, parts.plan_thread, parts.oldest_node}),
-      node_(parts.loop, parts.log, parts.store, parts.registry),
+      node_(parts.loop, parts.log, parts.store, parts.registry, parts.nodes),
       log_({parts.loop, parts.store, parts.log, parts.streams, parts.thread, parts.logger}, parts.log_limits),
       purges_(parts.loop, parts.log, parts.rates, parts.purge_thread),
       tokens_(parts.loop, parts.log, parts.oldest_node),

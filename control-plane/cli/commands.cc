@@ -83,6 +83,8 @@ Result<void> login(const CliOptions& options, const std::string& path) {
   if (auto written = write_login(path, login); !written) return written;
   for (const Error& error : errors)
     std::fprintf(stderr, "meridian: warning: %s\n", replace_control_chars(error.context, '?').c_str());
+  if (const auto session = errors.empty() ? ApiSession::open(login) : Failure(errors.front()))
+    add_listed_nodes_to_login(**session, path);
   print("logged in at " + good + "\n");
   return {};
 }

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 #include <utility>
 
-#include "control-plane/dns/control_endpoints.h"
-#include "lib/base/bounded_file.h"
+#include "control-plane/dns/control_clients.h"
 #include "lib/base/full_disk.h"
 #include "lib/base/logger.h"
 #include "lib/base/version.h"
@@ -26,16 +26,16 @@ std::string host_name_for_heartbeat() {
 }  // namespace
 
 Result<std::unique_ptr<ControlHeartbeat>> ControlHeartbeat::create(
-    EventLoop& loop, const config::DnsControlConfig& config,
+    EventLoop& loop, const config::DnsControlConfig& config, std::shared_ptr<ControlNodeAddresses> addresses,
     std::function<wire::NameServerReport()> make_report, ChallengeCallback on_challenges,
     ReportCallback on_reports) {
   std::unique_ptr<ControlHeartbeat> self(new ControlHeartbeat(loop, config, std::move(make_report)));
   self->on_challenges_ = std::move(on_challenges);
   self->on_reports_ = std::move(on_reports);
-  auto servers = make_control_endpoints(config);
-  if (!servers) return Failure(servers.error());
-  for (http::ServerEndpoint& server : *servers)
-    self->nodes_.push_back({std::make_unique<http::HttpClient>(loop, *self->resolver_, std::move(server))});
+  auto clients = make_control_clients(loop, *self->resolver_, config, std::move(addresses));
+  if (!clients) return Failure(clients.error());
+  self->clients_ = *std::move(clients);
+  static_cast<void>(reload_api_token(config, *self->clients_));
   self->timer_.arm(1);
   return self;
 }
@@ -56,13 +56,7 @@ void ControlHeartbeat::send_soon() {
 void ControlHeartbeat::send_heartbeats() {
   sent_ms_ = loop_.now_ms();
   timer_.arm(sent_ms_ < urgent_until_ms_ ? kMinPauseMs : kIntervalMs);
-  // The token file may have changed. While it cannot be read, the last token stays in use.
-  if (const Result<std::string> token = read_first_line(config_.token_file); token && !token->empty()) {
-    fields_.clear();
-    http::append_field(fields_, "Authorization", "Bearer " + *token);
-    http::append_field(fields_, "User-Agent", make_user_agent("meridian-dns"));
-    http::append_field(fields_, "Content-Type", "application/json");
-  }
+  static_cast<void>(reload_api_token(config_, *clients_));
   wire::NameServerReport report = make_report_();
   report.host = host_name_for_heartbeat();
   report.started_ms = started_ms_;
@@ -74,7 +68,12 @@ void ControlHeartbeat::send_heartbeats() {
   if (is_disk_full(config_.data_folder))
     report.impairments.emplace_back(
         "the disk of the data folder is full, so the name server would restart with an older state");
-  for (ControlNode& node : nodes_) {
+  for (const auto& [index, node] : nodes_) {
+    if (!std::ranges::contains(clients_->in_use(), index))
+      on_reports_(index, std::vector<wire::RelayedReport>());
+  }
+  clients_->align(nodes_);
+  for (auto& [index, node] : nodes_) {
     if (loop_.now_ms() < node.next_ms) continue;
     node.next_ms = INT64_MAX;
     http::ClientRequest request;
@@ -82,16 +81,18 @@ void ControlHeartbeat::send_heartbeats() {
     request.target = "/v1/name-servers/report";
     if (node.challenge_revision != 0)
       request.target += "?challenges=" + std::to_string(node.challenge_revision);
-    request.fields = fields_;
+    request.fields = clients_->request_headers();
+    http::append_field(request.fields, "Content-Type", "application/json");
     request.body = serialize(report);
     request.timeout_ms = config_.timeout_ms;
-    node.request = node.client->send(
+    node.request = clients_->client_at(index).send(
         std::move(request),
-        [this, &node](const Result<http::ClientResponse>& response) { on_response(node, response); });
+        [this, index](const Result<http::ClientResponse>& response) { on_response(index, response); });
   }
 }
 
-void ControlHeartbeat::on_response(ControlNode& node, const Result<http::ClientResponse>& response) {
+void ControlHeartbeat::on_response(std::size_t index, const Result<http::ClientResponse>& response) {
+  ControlNode& node = nodes_[index];
   node.next_ms = response && response->status == 404 ? loop_.now_ms() + kRefusedPauseMs : 0;
   const bool is_refusing = response && response->status == 403;
   if (!std::exchange(node.is_refusing, is_refusing) && is_refusing) {
@@ -100,7 +101,6 @@ void ControlHeartbeat::on_response(ControlNode& node, const Result<http::ClientR
     process_logger().warning("a control node refuses the heartbeat: " +
                              (detail == nullptr ? "403" : detail->text()));
   }
-  const auto index = static_cast<std::size_t>(&node - nodes_.data());
   if (response && response->status / 100 == 2) {
     node.answered_ms = loop_.now_ms();
     node.challenges.clear();
@@ -116,8 +116,9 @@ void ControlHeartbeat::on_response(ControlNode& node, const Result<http::ClientR
       for (const wire::Json& region : restored->items()) on_restored_(region.text());
     }
     if (const auto scrape = json ? http::ScrapeRequest::find_in(*json) : std::nullopt; scrape && renderer_) {
-      renderer_->request_page(scrape->format, [this, &node, scrape = *scrape](const http::MetricsPage& page) {
-        node.metrics_upload = node.client->send(scrape.make_upload(page, fields_), [](const auto&) {});
+      renderer_->request_page(scrape->format, [this, index, scrape = *scrape](const http::MetricsPage& page) {
+        nodes_[index].metrics_upload = clients_->client_at(index).send(
+            scrape.make_upload(page, clients_->request_headers()), [](const auto&) {});
       });
     }
     on_reports_(index, json ? wire::read_relayed_reports(*json) : std::nullopt);
@@ -129,7 +130,8 @@ void ControlHeartbeat::on_response(ControlNode& node, const Result<http::ClientR
     }
   }
   std::set<std::string> all;
-  for (const ControlNode& each : nodes_) all.insert(each.challenges.begin(), each.challenges.end());
+  for (const ControlNode& each : nodes_ | std::views::values)
+    all.insert(each.challenges.begin(), each.challenges.end());
   if (all == challenges_) return;
   challenges_ = std::move(all);
   on_challenges_(challenges_);

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -9,9 +10,9 @@
 #include <vector>
 
 #include "config/schema/dns_config.h"
-#include "lib/http/endpoints/client.h"
 #include "lib/http/endpoints/scrape_request.h"
 #include "lib/net/loop/event_loop.h"
+#include "lib/nodes/control_node_clients.h"
 #include "lib/stats/impairment_detector.h"
 #include "lib/wire/name_server_report.h"
 
@@ -32,8 +33,8 @@ class ControlHeartbeat {
   // challenges change, and must serve them before it returns.
   [[nodiscard]] static Result<std::unique_ptr<ControlHeartbeat>> create(
       EventLoop& loop, const config::DnsControlConfig& config,
-      std::function<wire::NameServerReport()> make_report, ChallengeCallback on_challenges,
-      ReportCallback on_reports);
+      std::shared_ptr<ControlNodeAddresses> addresses, std::function<wire::NameServerReport()> make_report,
+      ChallengeCallback on_challenges, ReportCallback on_reports);
   ControlHeartbeat(const ControlHeartbeat&) = delete;
   ControlHeartbeat& operator=(const ControlHeartbeat&) = delete;
 
@@ -45,6 +46,8 @@ class ControlHeartbeat {
   void set_restore_callback(std::function<void(const std::string& region)> callback) {
     on_restored_ = std::move(callback);
   }
+  // Returns the clients, whose token the heartbeats keep current.
+  ControlNodeClients& clients() { return *clients_; }
   // Lets control nodes scrape the metrics, and reports the impairments that they show.
   void share_metrics(stats::MetricsRegistry& registry) { renderer_.emplace(loop_, *(registry_ = &registry)); }
 
@@ -55,7 +58,6 @@ class ControlHeartbeat {
   static constexpr std::int64_t kChallengeLifeMs = 300'000;
   static constexpr std::size_t kMaxChallengesPerNode = 64;
   struct ControlNode {
-    std::unique_ptr<http::HttpClient> client = nullptr;
     std::unique_ptr<AsyncOperation> request = nullptr;
     std::int64_t next_ms = 0;  // earliest time of the next heartbeat; INT64_MAX while one is in flight
     std::vector<std::string> challenges = {};
@@ -67,7 +69,7 @@ class ControlHeartbeat {
   ControlHeartbeat(EventLoop& loop, const config::DnsControlConfig& config,
                    std::function<wire::NameServerReport()> make_report);
   void send_heartbeats();
-  void on_response(ControlNode& node, const Result<http::ClientResponse>& response);
+  void on_response(std::size_t index, const Result<http::ClientResponse>& response);
 
   EventLoop& loop_;
   const config::DnsControlConfig config_;
@@ -77,8 +79,8 @@ class ControlHeartbeat {
   ReportCallback on_reports_;
   std::function<void(const std::string&)> on_restored_ = [](const std::string&) {};
   std::set<std::string> challenges_;  // the union over all nodes, because some may lag
-  std::string fields_;
-  std::vector<ControlNode> nodes_;
+  std::unique_ptr<ControlNodeClients> clients_;
+  std::map<std::size_t, ControlNode> nodes_;
   std::int64_t sent_ms_ = 0, urgent_until_ms_ = 0;
   const std::int64_t started_ms_ = loop_.wall_ms();
   stats::MetricsRegistry* registry_ = nullptr;

@@ -4,11 +4,9 @@
 #include <ranges>
 #include <utility>
 
-#include "control-plane/dns/control_endpoints.h"
+#include "control-plane/dns/control_clients.h"
 #include "control-plane/dns/saved_state.h"
 #include "lib/base/backoff.h"
-#include "lib/base/bounded_file.h"
-#include "lib/base/version.h"
 #include "lib/wire/region_drain.h"
 
 namespace meridian::name_server {
@@ -29,19 +27,6 @@ Failure bad_event(std::string_view why) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::string(why));
 }
 
-Result<std::string> read_api_token(const std::string& path) {
-  Result<std::string> line = read_first_line(path);
-  if (line ? !line->empty() : line.error().code == ErrorCode::kTooLarge) return line;
-  return fail(ErrorCode::kIo, ErrorSource::kOperator, "cannot read a token from the first line of " + path);
-}
-
-std::string make_request_headers(const std::string& token) {
-  std::string fields;
-  http::append_field(fields, "Authorization", "Bearer " + token);
-  http::append_field(fields, "User-Agent", make_user_agent("meridian-dns"));
-  return fields;
-}
-
 template <class Value>
 void notify_if_changed(Value value, std::optional<Value>& notified,
                        const std::function<void(const Value&)>& callback) {
@@ -50,12 +35,12 @@ void notify_if_changed(Value value, std::optional<Value>& notified,
 
 }  // namespace
 
-Result<std::unique_ptr<FleetEventStream>> FleetEventStream::create(EventLoop& loop,
-                                                                   const config::DnsControlConfig& config,
-                                                                   Callbacks callbacks, Logger logger) {
+Result<std::unique_ptr<FleetEventStream>> FleetEventStream::create(
+    EventLoop& loop, const config::DnsControlConfig& config, std::shared_ptr<ControlNodeAddresses> addresses,
+    Callbacks callbacks, Logger logger) {
   std::unique_ptr<FleetEventStream> stream(
       new FleetEventStream(loop, config, std::move(callbacks), std::move(logger)));
-  if (Result<void> opened = stream->open(); !opened) return Failure(opened.error());
+  if (Result<void> opened = stream->open(std::move(addresses)); !opened) return Failure(opened.error());
   return stream;
 }
 
@@ -68,38 +53,31 @@ FleetEventStream::FleetEventStream(EventLoop& loop, const config::DnsControlConf
       resolver_(Resolver::create(loop, {})),
       retry_(loop, [this] { connect(); }) {}
 
-Result<void> FleetEventStream::open() {
-  const Result<std::string> token = read_api_token(config_.token_file);
-  if (!token) return Failure(token.error());
-  fields_ = make_request_headers(*token);
-  auto servers = make_control_endpoints(config_);
-  if (!servers) return Failure(servers.error());
-  for (http::ServerEndpoint& server : *servers)
-    nodes_.push_back(std::make_unique<http::HttpClient>(loop_, *resolver_, std::move(server)));
+Result<void> FleetEventStream::open(std::shared_ptr<ControlNodeAddresses> addresses) {
+  auto nodes = make_control_clients(loop_, *resolver_, config_, std::move(addresses));
+  if (!nodes) return Failure(nodes.error());
+  nodes_ = *std::move(nodes);
+  if (Result<void> loaded = reload_api_token(config_, *nodes_); !loaded) return loaded;
   hold_reporter_ = std::make_unique<recovery::HoldReporter>(recovery::HoldReporter::Dependencies{
-      loop_, nodes_.size(), [this](std::size_t node) -> http::HttpClient& { return *nodes_[node]; },
-      [this] { return fields_; }, [this](const recovery::HoldAnswer& answer) { on_hold_answer(answer); },
-      logger_});
+      loop_, *nodes_, [this](const recovery::HoldAnswer& answer) { on_hold_answer(answer); }, logger_});
   const recovery::HistoryMark saved = load_retained_state(config_.data_folder, retained_);
   era_ = saved.era;
   seq_ = saved.seq;
   chain_ = saved.check;
   callbacks_.own_steering(retained_.report() != nullptr);
   // Start at a random control node, to spread the name servers across the nodes.
-  node_ = loop_.random().next_u64() % nodes_.size();
+  node_ = loop_.random().next_u64() % nodes_->size();
   retry_.arm(1);
   return {};
 }
 
 void FleetEventStream::connect() {
-  // Reread the token, which may have been rotated. If the file is unreadable, keep the previous token.
-  if (const Result<std::string> token = read_api_token(config_.token_file))
-    fields_ = make_request_headers(*token);
+  static_cast<void>(reload_api_token(config_, *nodes_));
   http::ClientRequest request;
   request.target = "/v1/stream";
   // With the position, a node that lags sends no older snapshot, and one that has lost entries says so.
   if (seq_ != 0) request.target += "?after=" + std::to_string(seq_) + "&snapshot=true";
-  request.fields = fields_;
+  request.fields = nodes_->request_headers();
   http::append_field(request.fields, recovery::kMarkField, serialize(history_mark()));
   request.timeout_ms = config_.timeout_ms;
   request.idle_timeout_ms = config_.silence_ms;
@@ -112,13 +90,13 @@ void FleetEventStream::connect() {
   handlers.on_end = [this](const Result<void>& end) {
     disconnect_and_retry(end ? "the control plane ended the stream" : end.error().context);
   };
-  stream_ = nodes_[node_]->send_streaming(std::move(request), std::move(handlers));
+  stream_ = nodes_->client_at(node_).send_streaming(std::move(request), std::move(handlers));
 }
 
 void FleetEventStream::on_response_head(const http::ResponseHead& head) {
   is_lost_ = head.fields.find(recovery::kLostField) != nullptr;
   if (head.status != 200)
-    disconnect_and_retry(config_.servers[node_] + " answered the request for the event stream with status " +
+    disconnect_and_retry(nodes_->url(node_) + " answered the request for the event stream with status " +
                          std::to_string(head.status));
 }
 
@@ -130,15 +108,15 @@ void FleetEventStream::on_bytes(std::string_view bytes) {
   }
   if (has_unsaved_records_) save_and_report_retained_state();
   if (!taken)
-    return disconnect_and_retry(config_.servers[node_] +
+    return disconnect_and_retry(nodes_->url(node_) +
                                 " sent an event that cannot be used: " + taken.error().context);
-  if (!is_current_ && nodes_.size() > 1 && loop_.now_ms() - connected_ms_ >= kStaleNodeMs)
-    return disconnect_and_retry(config_.servers[node_] + " has lost its store, or the store is full");
+  if (!is_current_ && nodes_->size() > 1 && loop_.now_ms() - connected_ms_ >= kStaleNodeMs)
+    return disconnect_and_retry(nodes_->url(node_) + " has lost its store, or the store is full");
   if (!has_position_ || is_connected_) return;
   is_connected_ = true;
   tries_ = 0;
   last_logged_error_.clear();
-  logger_.info("following the log of " + config_.servers[node_]);
+  logger_.info("following the log of " + nodes_->url(node_));
 }
 
 Result<void> FleetEventStream::handle_event(const wire::ControlStreamEvent& event) {
@@ -298,8 +276,8 @@ void FleetEventStream::disconnect_and_retry(const std::string& why) {
   if (why != last_logged_error_)
     logger_.warning("no event stream, so the last document stays in use: " + why);
   last_logged_error_ = why;
-  node_ = (node_ + 1) % nodes_.size();
-  const std::int64_t longest = Backoff(kFirstPauseMs, config_.retry_ms).delay_ms(tries_++ / nodes_.size());
+  node_ = nodes_->next_after(node_);
+  const std::int64_t longest = Backoff(kFirstPauseMs, config_.retry_ms).delay_ms(tries_++ / nodes_->size());
   // Add jitter, so that name servers that lost the same control node do not all reconnect at once.
   retry_.arm(longest / 2 + full_jitter(longest - 1, loop_.random().next_u64()) / 2 + 1);
 }

@@ -10,9 +10,9 @@
 
 #include "config/schema/dns_config.h"
 #include "lib/base/logger.h"
-#include "lib/http/endpoints/client.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/net/loop/retried_writes.h"
+#include "lib/nodes/control_node_clients.h"
 #include "lib/probe/observed_edges.h"
 #include "lib/recovery/hold_reporter.h"
 #include "lib/recovery/retained_state.h"
@@ -46,7 +46,8 @@ class FleetEventStream {
     std::function<void(bool)> own_steering = [](bool) {};
   };
   [[nodiscard]] static Result<std::unique_ptr<FleetEventStream>> create(
-      EventLoop& loop, const config::DnsControlConfig& config, Callbacks callbacks, Logger logger);
+      EventLoop& loop, const config::DnsControlConfig& config,
+      std::shared_ptr<ControlNodeAddresses> addresses, Callbacks callbacks, Logger logger);
   FleetEventStream(const FleetEventStream&) = delete;
   FleetEventStream& operator=(const FleetEventStream&) = delete;
 
@@ -62,7 +63,7 @@ class FleetEventStream {
  private:
   FleetEventStream(EventLoop& loop, const config::DnsControlConfig& config, Callbacks callbacks,
                    Logger logger);
-  [[nodiscard]] Result<void> open();
+  [[nodiscard]] Result<void> open(std::shared_ptr<ControlNodeAddresses> addresses);
   void connect();
   void on_response_head(const http::ResponseHead& head);
   void on_bytes(std::string_view bytes);
@@ -85,9 +86,8 @@ class FleetEventStream {
   const config::DnsControlConfig config_;
   const Callbacks callbacks_;
   const Logger logger_;
-  std::string fields_;
   std::unique_ptr<Resolver> resolver_;
-  std::vector<std::unique_ptr<http::HttpClient>> nodes_;
+  std::unique_ptr<ControlNodeClients> nodes_;
   std::size_t node_ = 0;     // index of the control node in use
   std::uint64_t tries_ = 0;  // connection attempts since a control node last responded
   std::string last_logged_error_;

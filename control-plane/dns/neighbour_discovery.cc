@@ -3,20 +3,18 @@
 #include <algorithm>
 #include <utility>
 
-#include "control-plane/dns/control_endpoints.h"
+#include "control-plane/dns/control_clients.h"
 #include "control-plane/dns/saved_state.h"
-#include "lib/base/bounded_file.h"
-#include "lib/base/version.h"
 
 namespace meridian::name_server {
 
 Result<std::unique_ptr<NeighbourDiscovery>> NeighbourDiscovery::create(
-    EventLoop& loop, const config::DnsConfig& config, probe::GossipingHealthObserver& observer,
-    Logger logger) {
+    EventLoop& loop, const config::DnsConfig& config, std::shared_ptr<ControlNodeAddresses> addresses,
+    probe::GossipingHealthObserver& observer, Logger logger) {
   std::unique_ptr<NeighbourDiscovery> self(new NeighbourDiscovery(loop, config, observer, std::move(logger)));
-  auto servers = make_control_endpoints(self->config_);
-  if (!servers) return Failure(servers.error());
-  for (http::ServerEndpoint& server : *servers) self->nodes_.push_back({std::move(server)});
+  auto clients = make_control_clients(loop, *self->resolver_, self->config_, std::move(addresses));
+  if (!clients) return Failure(clients.error());
+  self->clients_ = *std::move(clients);
   Result<std::string> saved = read_observer_group(self->config_.data_folder);
   if (!saved) return Failure(saved.error());
   self->saved_ = *std::move(saved);
@@ -50,15 +48,10 @@ void NeighbourDiscovery::begin_registration_round() {
   for (const SocketAddress& each : listed_) {
     if (own_ips_.contains(each.ip()) && (!source_.is_valid() || source_.family() != AF_INET)) source_ = each;
   }
-  // The token file may have changed. While it cannot be read, the last token stays in use.
-  if (const Result<std::string> token = read_first_line(config_.token_file); token && !token->empty()) {
-    fields_.clear();
-    http::append_field(fields_, "Authorization", "Bearer " + *token);
-    http::append_field(fields_, "User-Agent", make_user_agent("meridian-dns"));
-    http::append_field(fields_, "Content-Type", "application/json");
-  }
+  static_cast<void>(reload_api_token(config_, *clients_));
+  clients_->align(nodes_);
   pending_ = nodes_.size();
-  for (ControlNode& node : nodes_) send_registration(node);
+  for (auto& [index, node] : nodes_) send_registration(node, clients_->client_at(index).server());
 }
 
 // Registers this name server with a control node. The control node accepts only source addresses listed in
@@ -66,20 +59,21 @@ void NeighbourDiscovery::begin_registration_round() {
 //
 // A multihomed host may have to bind to its listed address. But that address may have no route to a control
 // node on a private network. Attempts therefore alternate between binding and not binding until one succeeds.
-void NeighbourDiscovery::send_registration(ControlNode& node) {
+void NeighbourDiscovery::send_registration(ControlNode& node, http::ServerEndpoint server) {
   // On a slow path, a new connection takes longer than a round.
   if (std::exchange(node.is_waiting, true)) return;
   node.request.reset();
   if (node.client != nullptr && (!node.answer || node.answer->secret.empty()))
     node.binds_source = !node.binds_source;
   node.answer.reset();
-  node.server.source = node.binds_source ? source_ : SocketAddress();
-  if (node.client == nullptr || node.client->server().source.ip() != node.server.source.ip())
-    node.client = std::make_unique<http::HttpClient>(loop_, *resolver_, node.server);
+  server.source = node.binds_source ? source_ : SocketAddress();
+  if (node.client == nullptr || node.client->server().source.ip() != server.source.ip())
+    node.client = std::make_unique<http::HttpClient>(loop_, *resolver_, server);
   http::ClientRequest request;
   request.method = "POST";
   request.target = "/v1/observers";
-  request.fields = fields_;
+  request.fields = clients_->request_headers();
+  http::append_field(request.fields, "Content-Type", "application/json");
   request.timeout_ms = config_.timeout_ms;
   request.body =
       probe::serialize_observer_registration(group_.secret.empty() ? std::uint16_t{0} : group_.self.port());
@@ -107,7 +101,7 @@ void NeighbourDiscovery::end_registration_round() {
   pending_ = 0;
   std::vector<probe::ObserverDiscoveryResponse> admissions;
   const ControlNode* refusal = nullptr;
-  for (const ControlNode& node : nodes_) {
+  for (const auto& [index, node] : nodes_) {
     if (!node.answer) continue;
     if (!node.answer->secret.empty())
       admissions.push_back(*node.answer);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -9,8 +10,8 @@
 
 #include "config/schema/dns_config.h"
 #include "lib/base/logger.h"
-#include "lib/http/endpoints/client.h"
 #include "lib/net/loop/retried_writes.h"
+#include "lib/nodes/control_node_clients.h"
 #include "lib/probe/node_health_observer.h"
 #include "lib/probe/observer_group.h"
 
@@ -29,8 +30,8 @@ class NeighbourDiscovery {
 
   // `config.control` must be set. `observer` must outlive this object.
   [[nodiscard]] static Result<std::unique_ptr<NeighbourDiscovery>> create(
-      EventLoop& loop, const config::DnsConfig& config, probe::GossipingHealthObserver& observer,
-      Logger logger);
+      EventLoop& loop, const config::DnsConfig& config, std::shared_ptr<ControlNodeAddresses> addresses,
+      probe::GossipingHealthObserver& observer, Logger logger);
   NeighbourDiscovery(const NeighbourDiscovery&) = delete;
   NeighbourDiscovery& operator=(const NeighbourDiscovery&) = delete;
 
@@ -41,7 +42,6 @@ class NeighbourDiscovery {
 
  private:
   struct ControlNode {
-    http::ServerEndpoint server;
     // Whether requests to this control node bind to `source_`. It is not known in advance which source
     // address works, so this flips after each failed registration; see send_registration().
     bool binds_source = true;
@@ -54,7 +54,7 @@ class NeighbourDiscovery {
   NeighbourDiscovery(EventLoop& loop, const config::DnsConfig& config,
                      probe::GossipingHealthObserver& observer, Logger logger);
   void begin_registration_round();
-  void send_registration(ControlNode& node);
+  void send_registration(ControlNode& node, http::ServerEndpoint server);
   void on_registration_response(ControlNode& node, const Result<http::ClientResponse>& response);
   void end_registration_round();
   void apply_observer_group(probe::ObserverDiscoveryResponse group);
@@ -67,10 +67,10 @@ class NeighbourDiscovery {
   probe::GossipingHealthObserver& observer_;
   const Logger logger_;
   const std::unique_ptr<Resolver> resolver_;
-  std::vector<ControlNode> nodes_;
+  std::unique_ptr<ControlNodeClients> clients_;
+  std::map<std::size_t, ControlNode> nodes_;
   // Source address for registrations: a `listen` address found in `steering.name_servers`; invalid if none.
   SocketAddress source_;
-  std::string fields_;
   std::size_t pending_ = 0;  // outstanding requests in the current round
 
   // The current group of name servers; if its secret is empty, this node probes alone.

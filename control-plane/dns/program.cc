@@ -105,6 +105,9 @@ Result<void> DnsServerProgram::init_zone() {
       *loop_, config_,
       [this](QuicProbeResults results) { zones_->set_quic_probe_results(std::move(results)); },
       process_logger());
+  if (config_.control)
+    control_nodes_ =
+        std::make_shared<ControlNodeAddresses>(config_.control->servers, config_.control->data_folder);
   if (Result<void> opened = start_health_monitor(); !opened) return opened;
   if (config_.control) return connect_to_control_plane();
   Result<config::FleetZoneConfig> new_config = config::load_fleet_zone_config(config_.fleet_file);
@@ -142,7 +145,8 @@ Result<void> DnsServerProgram::start_health_monitor() {
              if (heartbeat_ != nullptr) heartbeat_->send_soon();
            },
        .name = name_,
-       .on_outdated_changed = [this] { publish_zone(); }});
+       .on_outdated_changed = [this] { publish_zone(); },
+       .control_nodes = control_nodes_});
   if (!votes) return Failure(votes.error());
   health_monitor_ = *std::move(votes);
   return {};
@@ -161,7 +165,7 @@ Result<void> DnsServerProgram::connect_to_control_plane() {
   if (!saved->fleet_config_text.empty())
     apply_control_plane_update(saved->fleet_config_text, "the saved document");
   auto stream = FleetEventStream::create(
-      *loop_, *config_.control,
+      *loop_, *config_.control, control_nodes_,
       {.fleet_config =
            [this](const wire::FleetConfigVersion& new_config) { apply_control_plane_update(new_config); },
        .verdicts =
@@ -344,7 +348,7 @@ Result<void> DnsServerProgram::start_heartbeat() {
     return report;
   };
   auto heartbeat = ControlHeartbeat::create(
-      *loop_, *config_.control, make_report,
+      *loop_, *config_.control, control_nodes_, make_report,
       [this](const std::set<std::string>& values) {
         challenges_ = encode_challenge_records(values);
         publish_zone();
@@ -354,6 +358,8 @@ Result<void> DnsServerProgram::start_heartbeat() {
       });
   if (!heartbeat) return Failure(heartbeat.error());
   heartbeat_ = *std::move(heartbeat);
+  node_discovery_ = std::make_unique<ControlNodeDiscovery>(*loop_, heartbeat_->clients(), process_logger());
+  node_discovery_->start();
   heartbeat_->share_metrics(*registry_);
   heartbeat_->set_restore_callback([this](const std::string& region) { local_drains_->end_drain(region); });
   return {};

@@ -24,6 +24,7 @@
 #include "lib/geo/database_reloader.h"
 #include "lib/http/endpoints/page_server.h"
 #include "lib/net/loop/retried_writes.h"
+#include "lib/nodes/control_node_discovery.h"
 #include "lib/stats/registry.h"
 
 namespace meridian::name_server {
@@ -104,6 +105,7 @@ class DnsServerProgram {
   std::unique_ptr<geo::DatabaseReloader> places_;
   std::unique_ptr<GeoIpStatus> geo_status_;
   std::unique_ptr<Http3Monitor> http3_monitor_;
+  std::shared_ptr<ControlNodeAddresses> control_nodes_;
   std::unique_ptr<FleetEventStream> stream_;  // nullptr if the fleet configuration comes from a local file
   std::unique_ptr<RegionHealthMonitor> health_monitor_;  // nullptr if this node does not probe regions
   std::unique_ptr<DnsListeners> listeners_;
@@ -111,6 +113,7 @@ class DnsServerProgram {
   std::unique_ptr<stats::MetricsRegistry::SourceHandle> source_;
   std::unique_ptr<http::PageServer> admin_server_;
   std::unique_ptr<ControlHeartbeat> heartbeat_;  // nullptr without a control plane
+  std::unique_ptr<ControlNodeDiscovery> node_discovery_;
 };
 
 }  // namespace meridian::name_server

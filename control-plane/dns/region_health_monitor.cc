@@ -107,8 +107,8 @@ Result<std::unique_ptr<RegionHealthMonitor>> RegionHealthMonitor::create(const c
   self->observer_ = *std::move(observer);
   if (Result<void> read = self->load_saved_state(); !read) return Failure(read.error());
   if (!config.observe) {
-    auto discovery =
-        NeighbourDiscovery::create(self->deps_.loop, config, *self->observer_, self->deps_.logger);
+    auto discovery = NeighbourDiscovery::create(self->deps_.loop, config, self->deps_.control_nodes,
+                                                *self->observer_, self->deps_.logger);
     if (!discovery) return Failure(discovery.error());
     self->discovery_ = *std::move(discovery);
   }

@@ -46,6 +46,7 @@ class RegionHealthMonitor {
     std::string name = {};  // replaces the host name in the default name of the observer
     // Called when is_zone_outdated() changes.
     std::function<void()> on_outdated_changed = [] {};
+    std::shared_ptr<ControlNodeAddresses> control_nodes = nullptr;  // needed without `observe`
   };
   [[nodiscard]] static Result<std::unique_ptr<RegionHealthMonitor>> create(const config::DnsConfig& config,
                                                                            Dependencies deps);

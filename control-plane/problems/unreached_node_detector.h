@@ -22,9 +22,10 @@ class UnreachedNodeDetector {
     constexpr std::int64_t kRestartMs = 30'000;
     FleetProblem problem = make_fleet_problem(wire::ProblemKind::kProgramImpaired, "control nodes",
                                               "Edges report to only some of the control nodes.");
-    problem.detail = "One of the " + std::to_string(nodes_) +
-                     " `nodes` is down or unreachable, or the edges' join token or `control.servers` lacks "
-                     "it. Name servers need all nodes too.";
+    problem.detail =
+        "One of the " + std::to_string(nodes_) +
+        " `nodes` is down or unreachable, or its certificate lacks the listed name. Edges of older "
+        "releases need every node in `control.servers`.";
     for (const ReportingEdge& edge : edges) {
       if (edge.report->health_view && edge.report->health_view->nodes < nodes_)
         problem.edge_names.push_back(edge.name);

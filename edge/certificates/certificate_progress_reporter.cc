@@ -1,6 +1,7 @@
 #include "edge/certificates/certificate_progress_reporter.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "lib/acme/messages.h"
@@ -16,29 +17,29 @@ constexpr std::int64_t kReportsPerRoll = 5;
 CertificateProgressReporter::CertificateProgressReporter(Dependencies parts)
     : deps_(std::move(parts)),
       again_ms_(kReportsPerRoll * deps_.link.report_interval_ms),
-      nodes_(deps_.servers.size()),
       timer_(deps_.loop, [this] {
         timer_.arm(again_ms_);
-        for (std::size_t i = 0; i < nodes_.size(); ++i) send_report(i);
+        deps_.servers.align(nodes_);
+        for (const auto& [index, node] : nodes_) send_report(index);
       }) {
+  deps_.servers.align(nodes_);
   schedule_report();
 }
 
 bool CertificateProgressReporter::nodes_support_acme() const {
   return !deps_.holding.thumbprint.empty() ||
-         std::all_of(nodes_.begin(), nodes_.end(), [](const Node& node) { return node.supports_acme; });
+         std::ranges::all_of(nodes_ | std::views::values, &Node::supports_acme);
 }
 
 bool CertificateProgressReporter::nodes_support_private_names() const {
-  return std::all_of(nodes_.begin(), nodes_.end(),
-                     [](const Node& node) { return node.supports_private_names; });
+  return std::ranges::all_of(nodes_ | std::views::values, &Node::supports_private_names);
 }
 
 std::string CertificateProgressReporter::acme_unsupported_reason() const {
   if (nodes_support_acme()) return {};
   const auto found =
-      std::find_if(nodes_.begin(), nodes_.end(), [](const Node& node) { return !node.obstacle.empty(); });
-  return found == nodes_.end() ? "" : acme::sanitize_text(found->obstacle);
+      std::ranges::find_if(nodes_, [](const auto& each) { return !each.second.obstacle.empty(); });
+  return found == nodes_.end() ? "" : acme::sanitize_text(found->second.obstacle);
 }
 
 void CertificateProgressReporter::send_report(std::size_t index) {

@@ -2,14 +2,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "config/schema/edge_config.h"
-#include "edge/control/control_node_clients.h"
 #include "lib/base/logger.h"
 #include "lib/net/loop/event_loop.h"
+#include "lib/nodes/control_node_clients.h"
 
 namespace meridian::edge {
 
@@ -60,7 +60,7 @@ class CertificateProgressReporter {
 
   const Dependencies deps_;
   const std::int64_t again_ms_;
-  std::vector<Node> nodes_;
+  std::map<std::size_t, Node> nodes_;
   Timer timer_;
 };
 

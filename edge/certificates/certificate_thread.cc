@@ -41,8 +41,8 @@ CertificateThread::~CertificateThread() { certificates_.certificate_store().set_
 Result<void> CertificateThread::start_if_needed(const config::EdgeConfig& config,
                                                 const ControlThread* control) {
   const bool is_of_fleet = control != nullptr && control->has_control_nodes();
-  std::shared_ptr<TlsClientContext> nodes = is_of_fleet ? control->control_plane_tls_context() : nullptr;
-  const bool is_needed = is_of_fleet ? nodes != nullptr && config.control : config.acme.has_value();
+  auto nodes = is_of_fleet ? control->control_node_options() : std::nullopt;
+  const bool is_needed = is_of_fleet ? nodes && config.control : config.acme.has_value();
   if (running_ != nullptr || !is_needed || !has_listener(config, true)) return {};
   if (is_of_fleet && config.acme && !config.has_fleet_sites)
     logger_.warning(
@@ -69,9 +69,8 @@ Result<void> CertificateThread::start_if_needed(const config::EdgeConfig& config
   const CertificateSource::Dependencies parts{*running->loop,
                                               is_of_fleet ? *running->allowed : *running->resolver,
                                               *running->folder, certificates_, logger_};
-  if (is_of_fleet) {
-    auto servers = ControlNodeClients::create(*running->loop, *running->resolver, config.control->servers,
-                                              std::to_string(system_random().next_u64()), std::move(nodes));
+  if (nodes) {
+    auto servers = ControlNodeClients::create(*running->loop, *running->resolver, *std::move(nodes));
     if (!servers) return Failure(servers.error());
     running->source = std::make_unique<FleetCertificateSource>(parts, *config.control, *std::move(servers));
   } else {

@@ -180,7 +180,7 @@ void FleetCertificateSource::on_stream_lost(const std::string& why) {
   if (++tries_ > servers_->size() && settings_ != nullptr && std::exchange(logged_error_, why) != why)
     deps_.logger.warning(
         "cannot get certificates from any control node, so the edge keeps using its current ones: " + why);
-  ++server_;
+  server_ = servers_->next_after(server_);
   follow_.arm(reconnect_backoff_ms(tries_, servers_->size(), link_.retry_ms, deps_.loop.random().next_u64()));
 }
 

@@ -11,7 +11,7 @@
 #include "edge/certificates/certificate_progress_reporter.h"
 #include "edge/certificates/certificate_source.h"
 #include "edge/certificates/on_demand_certificate_authorizer.h"
-#include "edge/control/control_node_clients.h"
+#include "lib/nodes/control_node_clients.h"
 
 namespace meridian::edge {
 

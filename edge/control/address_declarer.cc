@@ -6,12 +6,13 @@
 
 namespace meridian::edge {
 
-AddressDeclarer::AddressDeclarer(EventLoop& loop, Resolver& resolver, std::vector<std::string> servers,
+AddressDeclarer::AddressDeclarer(EventLoop& loop, Resolver& resolver,
+                                 std::shared_ptr<const ControlNodeAddresses> nodes,
                                  std::shared_ptr<TlsClientContext> tls, wire::EdgeDeclaration declaration,
                                  std::int64_t started_ms, Logger logger)
     : loop_(loop),
       resolver_(resolver),
-      servers_(std::move(servers)),
+      nodes_(std::move(nodes)),
       tls_(std::move(tls)),
       declaration_(std::move(declaration)),
       started_ms_(started_ms),
@@ -28,7 +29,7 @@ void AddressDeclarer::start() {
 
 void AddressDeclarer::send_declaration() {
   if (client_ == nullptr) {
-    auto server = http::parse_server_url(servers_[next_server_++ % servers_.size()], tls_);
+    auto server = http::parse_server_url(nodes_->url_for_attempt(next_server_++), tls_);
     if (!server) return;
     client_ = std::make_unique<http::HttpClient>(loop_, resolver_, *std::move(server));
   }

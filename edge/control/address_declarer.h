@@ -4,11 +4,11 @@
 #include <memory>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "lib/base/backoff.h"
 #include "lib/base/logger.h"
 #include "lib/http/endpoints/client.h"
+#include "lib/nodes/control_node_addresses.h"
 #include "lib/wire/fleet_join.h"
 
 namespace meridian::edge {
@@ -20,7 +20,7 @@ class AddressDeclarer {
   static constexpr std::int64_t kRepeatMs = 20'000;
 
   // `tls` presents the edge's certificate. `started_ms` is the process's start time, as in its reports.
-  AddressDeclarer(EventLoop& loop, Resolver& resolver, std::vector<std::string> servers,
+  AddressDeclarer(EventLoop& loop, Resolver& resolver, std::shared_ptr<const ControlNodeAddresses> nodes,
                   std::shared_ptr<TlsClientContext> tls, wire::EdgeDeclaration declaration,
                   std::int64_t started_ms, Logger logger);
 
@@ -37,7 +37,7 @@ class AddressDeclarer {
 
   EventLoop& loop_;
   Resolver& resolver_;
-  const std::vector<std::string> servers_;
+  const std::shared_ptr<const ControlNodeAddresses> nodes_;
   const std::shared_ptr<TlsClientContext> tls_;
   wire::EdgeDeclaration declaration_;
   const std::int64_t started_ms_;

@@ -22,8 +22,7 @@ ControlLink::~ControlLink() = default;
 
 Result<std::unique_ptr<ControlLink>> ControlLink::create(Dependencies parts,
                                                          const config::ControlLinkConfig& config,
-                                                         const std::string& edge_name,
-                                                         std::shared_ptr<TlsClientContext> tls,
+                                                         ControlNodeClients::Options nodes,
                                                          std::string token) {
   std::unique_ptr<ControlLink> link(new ControlLink(std::move(parts), config));
   EventLoop& loop = link->deps_.loop;
@@ -31,11 +30,11 @@ Result<std::unique_ptr<ControlLink>> ControlLink::create(Dependencies parts,
   link->resolver_ = Resolver::create(loop, {});
   ControlLink* const self = link.get();
   if (!config.servers.empty()) {
-    auto servers =
-        ControlNodeClients::create(loop, *link->resolver_, config.servers, edge_name, std::move(tls));
+    auto servers = ControlNodeClients::create(loop, *link->resolver_, std::move(nodes));
     if (!servers) return Failure(servers.error());
     link->servers_ = *std::move(servers);
     link->servers_->set_token(std::move(token));
+    link->discovery_ = std::make_unique<ControlNodeDiscovery>(loop, *link->servers_, link->deps_.logger);
     link->stream_ = std::make_unique<EventStreamClient>(
         loop, *link->servers_, state,
         EventStreamClient::Options{config.timeout_ms, config.silence_ms, config.retry_ms},
@@ -73,6 +72,7 @@ void ControlLink::reconnect() {
   servers_->reset_connections();
   stream_->reopen_stream();
   reporter_->start();
+  discovery_->start();
 }
 
 void ControlLink::start(bool has_credentials) {
@@ -97,9 +97,9 @@ void ControlLink::enable_stop_notices(ssd::Disk& disk) {
     request.fields = servers_->request_headers();
     return servers_->client_at(node).send(std::move(request), std::move(done));
   };
-  stop_notifier_ = std::make_unique<StopNotifier>(
-      StopNotifier::Dependencies{deps_.loop, disk, deps_.state, config_.data_folder, servers_->size(), send,
-                                 [this] { return stream_->is_open_and_caught_up(); }, deps_.on_change});
+  stop_notifier_ = std::make_unique<StopNotifier>(StopNotifier::Dependencies{
+      deps_.loop, disk, deps_.state, config_.data_folder, [this] { return servers_->in_use(); }, send,
+      [this] { return stream_->is_open_and_caught_up(); }, deps_.on_change});
   if (deps_.state.is_listed_as_stopped())
     deps_.logger.info(
         "cached responses are revalidated until the control plane has sent the purges since the stop");

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "config/schema/edge_config.h"
-#include "edge/control/control_node_clients.h"
 #include "edge/control/control_state.h"
 #include "edge/control/edge_status_reporter.h"
 #include "edge/control/event_stream_client.h"
@@ -20,6 +19,8 @@
 #include "lib/base/logger.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/net/socket/connect.h"
+#include "lib/nodes/control_node_clients.h"
+#include "lib/nodes/control_node_discovery.h"
 
 namespace meridian::edge {
 
@@ -71,11 +72,10 @@ class ControlLink {
     MonitoringEndpoint* monitoring = nullptr;
     std::function<void(bool)> on_expelled = nullptr;  // see EdgeStatusReporter::Options
   };
-  // Creates the link. `tls` is used for https control nodes. `token` is the bearer token and may be empty.
+  // Creates the link. `token` is the bearer token and may be empty.
   [[nodiscard]] static Result<std::unique_ptr<ControlLink>> create(Dependencies parts,
                                                                    const config::ControlLinkConfig& config,
-                                                                   const std::string& edge_name,
-                                                                   std::shared_ptr<TlsClientContext> tls,
+                                                                   ControlNodeClients::Options nodes,
                                                                    std::string token);
   ~ControlLink();
   ControlLink(const ControlLink&) = delete;
@@ -124,6 +124,7 @@ class ControlLink {
   const config::ControlLinkConfig config_;
   std::unique_ptr<Resolver> resolver_;
   std::unique_ptr<ControlNodeClients> servers_;  // nullptr if no control nodes are configured
+  std::unique_ptr<ControlNodeDiscovery> discovery_;
   std::unique_ptr<EventStreamClient> stream_;
   std::unique_ptr<LiveTrafficQueryResponder> live_queries_;  // nullptr if live-request queries are disabled
   std::unique_ptr<EdgeStatusReporter> reporter_;

@@ -70,7 +70,7 @@ Result<void> ControlThread::load_state_and_create_link() {
   auto link = ControlLink::create(
       {*loop_, *state_, fill_report, deps_.logger, [this] { publish_status(); }, on_refused, deps_.requests,
        deps_.count_sites, deps_.monitoring, deps_.on_expelled},
-      config, deps_.edge_name, std::move(tls), *token);
+      config, {nodes_, std::move(tls), deps_.edge_name}, *token);
   if (!link) return Failure(link.error());
   link_ = *std::move(link);
   if (identity_) link_->enable_stop_notices(ssd::system_disk());
@@ -93,7 +93,7 @@ Result<void> ControlThread::load_edge_identity() {
   const std::optional<wire::EdgeDeclaration> declaration = own_declaration(config);
   auto identity = EdgeIdentity::load_from_disk(
       *loop_, *resolver_,
-      {.servers = config.servers,
+      {.nodes = nodes_,
        .folder = config.data_folder,
        .ca_file = config.ca_file,
        .token_file = config.join_token_file,
@@ -111,8 +111,8 @@ Result<void> ControlThread::load_edge_identity() {
   if (!identity) return Failure(identity.error());
   identity_ = *std::move(identity);
   if (declaration)
-    declarer_ = std::make_unique<AddressDeclarer>(*loop_, *resolver_, config.servers, identity_->tls(),
-                                                  *declaration, deps_.started_ms, deps_.logger);
+    declarer_ = std::make_unique<AddressDeclarer>(*loop_, *resolver_, nodes_, identity_->tls(), *declaration,
+                                                  deps_.started_ms, deps_.logger);
   update_peer_credentials();
   trust_ = std::make_unique<TrustedCaTracker>([this](const std::string& authorities) {
     if (const auto trusted = identity_->set_trusted_cas(authorities); !trusted)

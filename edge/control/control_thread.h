@@ -82,10 +82,11 @@ class ControlThread {
   using EventsDone = std::function<void(std::optional<std::string>)>;
   void fetch_events_after(const LogPosition& from, EventLoop& loop, EventsDone done);
 
-  // Returns the TLS context with the edge's certificate, for other connections to the control nodes; nullptr
-  // if the edge has no identity.
-  std::shared_ptr<TlsClientContext> control_plane_tls_context() const {
-    return identity_ ? identity_->tls() : nullptr;
+  // Returns what other threads need to reach the control nodes with the edge's certificate; nullopt if the
+  // edge has no identity.
+  std::optional<ControlNodeClients::Options> control_node_options() const {
+    if (!identity_) return std::nullopt;
+    return ControlNodeClients::Options{nodes_, identity_->tls(), std::to_string(system_random().next_u64())};
   }
   // Returns true if control nodes are configured for this edge.
   bool has_control_nodes() const { return !deps_.config.servers.empty(); }
@@ -114,6 +115,8 @@ class ControlThread {
   void publish_status() EXCLUDES(mutex_);
 
   Dependencies deps_;
+  const std::shared_ptr<ControlNodeAddresses> nodes_ =
+      std::make_shared<ControlNodeAddresses>(deps_.config.servers, deps_.config.data_folder);
   PurgeIndexSink sink_{deps_.index};
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;

@@ -51,7 +51,8 @@ EdgeIdentity::EdgeIdentity(EventLoop& loop, Resolver& resolver, Options options,
 
 Result<std::unique_ptr<EdgeIdentity>> EdgeIdentity::load_from_disk(EventLoop& loop, Resolver& resolver,
                                                                    Options options, Callbacks listener) {
-  if (options.servers.empty()) return operator_error("control.servers is empty, so the edge cannot join");
+  if (options.nodes->in_use().empty())
+    return operator_error("control.servers is empty, so the edge cannot join");
   std::unique_ptr<EdgeIdentity> identity(
       new EdgeIdentity(loop, resolver, std::move(options), std::move(listener)));
   if (const auto read = identity->load_files(); !read) return Failure(read.error());
@@ -227,7 +228,7 @@ Result<void> EdgeIdentity::request_certificate(bool renews) {
   if (!asked) return Failure(asked.error());
   request.request = *std::move(asked);
   if (admission) admission->request = request.request;
-  const std::string& url = options_.servers[next_server_++ % options_.servers.size()];
+  const std::string url = options_.nodes->url_for_attempt(next_server_++);
   Result<http::ServerEndpoint> server = http::parse_server_url(url, tls_);
   if (!server) return Failure(server.error());
   operation_.reset();

@@ -13,6 +13,7 @@
 #include "lib/http/endpoints/client.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/net/socket/connect.h"
+#include "lib/nodes/control_node_addresses.h"
 #include "lib/wire/fleet_join.h"
 #include "lib/wire/join.h"
 
@@ -38,7 +39,7 @@ struct IdentityPaths {
 class EdgeIdentity {
  public:
   struct Options {
-    std::vector<std::string> servers;  // control node URLs (https://host:port)
+    std::shared_ptr<const ControlNodeAddresses> nodes;
     std::string folder;
     std::string ca_file;     // CAs trusted in addition to the cluster CAs; may be empty
     std::string token_file;  // file with the join token on line 1; may be empty once the edge has joined

@@ -34,14 +34,13 @@ EdgeStatusReporter::EdgeStatusReporter(EventLoop& loop, ControlNodeClients& serv
       logger_(std::move(logger)),
       reached_(std::move(reached)),
       on_accepted_(std::move(on_accepted)),
-      nodes_(servers.size()),
-      site_counts_(servers.size(), UnreportedSiteTraffic(loop.now_ms())),
       regular_(loop,
                [this] {
                  send_report_to_all_nodes();
                  regular_.arm(options_.interval_ms);
                }),
       coalesce_timer_(loop, [this] { send_report_to_all_nodes(); }) {
+  for (const std::size_t index : servers.in_use()) site_counts_.try_emplace(index, loop.now_ms());
   if (options.monitoring != nullptr) monitoring_.emplace(loop, servers, *options.monitoring, logger_);
 }
 
@@ -49,7 +48,7 @@ EdgeStatusReporter::~EdgeStatusReporter() = default;
 
 void EdgeStatusReporter::start() {
   is_started_ = true;
-  for (Node& node : nodes_) node = Node();
+  nodes_.clear();
   set_expelled(false);
   schedule_report();
   regular_.arm(options_.interval_ms);
@@ -63,7 +62,12 @@ void EdgeStatusReporter::send_report_to_all_nodes() {
   // Send reports only from the process that owns the journal. During an upgrade, the other process may not
   // have applied the same events.
   if (!state_.owns_journal()) return;
-  for (std::size_t i = 0; i < nodes_.size(); ++i) send_report(i);
+  servers_.align(nodes_);
+  std::erase_if(site_counts_, [this](const auto& each) { return !nodes_.contains(each.first); });
+  for (const auto& [index, node] : nodes_) {
+    site_counts_.try_emplace(index, loop_.now_ms(), options_.count_sites);
+    send_report(index);
+  }
 }
 
 std::string EdgeStatusReporter::build_report_json(std::size_t index) {
@@ -77,9 +81,9 @@ std::string EdgeStatusReporter::build_report_json(std::size_t index) {
   if (report.health_view) {
     report.health_view->next_report_within_ms = static_cast<std::uint64_t>(options_.interval_ms);
     report.health_view->nodes = static_cast<std::uint64_t>(
-        std::count_if(nodes_.begin(), nodes_.end(), [](const Node& node) { return node.accepted_last; }));
+        std::ranges::count_if(nodes_, [](const auto& each) { return each.second.accepted_last; }));
   }
-  site_counts_[index].add_to_report(report, options_.count_sites, loop_.now_ms());
+  site_counts_.at(index).add_to_report(report, options_.count_sites, loop_.now_ms());
   if (monitoring_) monitoring_->add_to_report(index, report);
   report.older_node = find_outdated_control_node(index);
   return serialize(report);
@@ -88,8 +92,8 @@ std::string EdgeStatusReporter::build_report_json(std::size_t index) {
 std::optional<wire::OutdatedControlNode> EdgeStatusReporter::find_outdated_control_node(
     std::size_t reader) const {
   std::optional<wire::OutdatedControlNode> oldest;
-  for (std::size_t i = 0; i < nodes_.size(); ++i) {
-    const std::uint64_t format = nodes_[i].log_format.value_or(wire::kLogFormat);
+  for (const auto& [i, node] : nodes_) {
+    const std::uint64_t format = node.log_format.value_or(wire::kLogFormat);
     if (i != reader && format < (oldest ? oldest->log_format : wire::kLogFormat))
       oldest = wire::OutdatedControlNode{servers_.url(i), format};
   }
@@ -124,15 +128,18 @@ void EdgeStatusReporter::on_response(std::size_t index, const Result<http::Clien
     if (std::exchange(node.has_expelled, false)) set_expelled(false);
     node.log_format = wire::parse_number(answer->log_format).value_or(wire::kFirstLogFormat);
     state_.erase_widened_purges(node.widened_up_to);
-    site_counts_[index].on_report_accepted();
+    site_counts_.at(index).on_report_accepted();
     if (monitoring_) monitoring_->on_report_accepted(index, answer->body);
     if (!had_taken) reached_(index);
     if (on_accepted_) on_accepted_(index, answer->body);
   } else {
     ++counts_.failures;
-    // Record the log format as 0 (unknown) only if the node never reported it; an unreachable node keeps its
-    // last value.
-    if (!node.log_format) node.log_format = 0;
+    // An unreachable node keeps its last log format. Without one, the format is 0 (unknown), except at a
+    // discovered address: no node of an older format could be discovered.
+    constexpr std::uint64_t kLogFormatWithDiscovery = 4;
+    const bool is_configured =
+        std::ranges::contains(servers_.addresses().known().configured, servers_.url(index));
+    if (!node.log_format) node.log_format = is_configured ? 0 : kLogFormatWithDiscovery;
     if (answer && answer->status == 403) on_rejection(node, *answer);
     // Back off after a 4xx, except for 429, which is transient.
     const bool is_refused = answer && answer->status / 100 == 4 && answer->status != 429;

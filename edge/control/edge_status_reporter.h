@@ -2,18 +2,18 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
-#include "edge/control/control_node_clients.h"
 #include "edge/control/control_state.h"
 #include "edge/control/monitoring_link.h"
 #include "edge/control/unreported_site_traffic.h"
 #include "lib/base/logger.h"
 #include "lib/net/loop/event_loop.h"
+#include "lib/nodes/control_node_clients.h"
 #include "lib/wire/report.h"
 
 namespace meridian::edge {
@@ -95,8 +95,8 @@ class EdgeStatusReporter {
   const std::function<void(std::size_t)> reached_;
   const AcceptedCallback on_accepted_;
   std::string logged_rejection_;
-  std::vector<Node> nodes_;
-  std::vector<UnreportedSiteTraffic> site_counts_;  // unreported site counts, indexed by node
+  std::map<std::size_t, Node> nodes_;
+  std::map<std::size_t, UnreportedSiteTraffic> site_counts_;  // by node
   std::optional<MonitoringLink> monitoring_;
   bool is_started_ = false;
   bool is_expelled_ = false;

@@ -30,8 +30,8 @@ EventStreamClient::EventStreamClient(EventLoop& loop, ControlNodeClients& server
       on_events_applied_(std::move(on_events_applied)),
       on_refused_(std::move(on_refused)),
       logger_(std::move(logger)),
-      hold_reporter_(servers.make_hold_reporter(
-          loop, [this](const recovery::HoldAnswer& answer) { on_hold_answer(answer); }, logger_)),
+      hold_reporter_(
+          {loop, servers, [this](const recovery::HoldAnswer& answer) { on_hold_answer(answer); }, logger_}),
       deferred_apply_(loop, [this] { apply_pending_events(); }),
       retry_(loop, [this] { connect(); }),
       stable_timer_(loop, [this] { tries_ = 0; }),
@@ -65,7 +65,7 @@ void EventStreamClient::connect() {
     if (!end && end.error().code == ErrorCode::kTls && on_refused_) on_refused_();
     close_and_reconnect(end ? current_node_url() + " ended the stream" : end.error().context, true);
   };
-  stream_ = current_node_client().send_streaming(std::move(request), std::move(handlers));
+  stream_ = servers_.client_at(server_).send_streaming(std::move(request), std::move(handlers));
 }
 
 void EventStreamClient::on_head(const http::ResponseHead& head) {
@@ -108,7 +108,7 @@ void EventStreamClient::apply_pending_events() {
   if (events.empty()) return;
   const ControlState::ApplyResult taken =
       state_.apply_events(events, is_answer, std::exchange(is_lost_, false));
-  hold_reporter_->set_report(state_.retained_state().report());
+  hold_reporter_.set_report(state_.retained_state().report());
   counts_.events += taken.applied;
   // Mark the stream as up once it has reached this edge's log position. Its hash chain matches there, which
   // also confirms any events that came from neighboring edges.
@@ -160,8 +160,7 @@ void EventStreamClient::reopen_stream() {
 }
 
 void EventStreamClient::reopen_stream(std::size_t server) {
-  const bool is_same = server % servers_.size() == server_ % servers_.size();
-  if (is_same && stream_ != nullptr && !is_up_) return;
+  if (server == server_ && stream_ != nullptr && !is_up_) return;
   server_ = server;
   reopen_stream();
 }
@@ -184,7 +183,7 @@ void EventStreamClient::close_and_reconnect(std::string why, bool for_next) {
   ++tries_;
   // Move to the next control node. If `for_next` is false, as after a gap in the events, first retry the same
   // node once.
-  if (for_next || tries_ > 1) ++server_;
+  if (for_next || tries_ > 1) server_ = servers_.next_after(server_);
   retry_.arm(std::max<std::int64_t>(
       1, reconnect_backoff_ms(tries_, servers_.size(), options_.max_backoff_ms, loop_.random().next_u64())));
 }

@@ -7,10 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "edge/control/control_node_clients.h"
 #include "edge/control/control_state.h"
 #include "lib/base/logger.h"
 #include "lib/net/loop/event_loop.h"
+#include "lib/nodes/control_node_clients.h"
+#include "lib/recovery/hold_reporter.h"
 #include "lib/wire/event_stream_parser.h"
 
 namespace meridian::edge {
@@ -57,9 +58,8 @@ class EventStreamClient {
   // Returns true if the stream is open and has reached this edge's log position.
   bool is_open_and_caught_up() const { return is_up_; }
   // Returns the URL of the node that the edge follows, or followed last.
-  const std::string& current_node_url() const { return servers_.url(server_); }
+  std::string current_node_url() const { return servers_.url(server_); }
   std::size_t server_index() const { return server_; }
-  http::HttpClient& current_node_client() { return servers_.client_at(server_); }
   // Returns the reason why the last stream ended, or "" while the stream is up.
   const std::string& down_reason() const { return down_reason_; }
   // Returns the arrival time of the last event on the event loop's clock, or 0 if no event has arrived.
@@ -84,7 +84,7 @@ class EventStreamClient {
   // Called when a node rejects this edge's certificate, or the edge rejects the node's.
   const std::function<void()> on_refused_;
   const Logger logger_;
-  const std::unique_ptr<recovery::HoldReporter> hold_reporter_;
+  recovery::HoldReporter hold_reporter_;
   std::size_t server_ = 0;
   std::unique_ptr<AsyncOperation> stream_;
   std::unique_ptr<wire::EventStreamParser> lines_;

@@ -8,10 +8,10 @@
 #include <string_view>
 #include <vector>
 
-#include "edge/control/control_node_clients.h"
 #include "lib/live/live_query_result.h"
 #include "lib/live/partial_query_result.h"
 #include "lib/net/loop/event_loop.h"
+#include "lib/nodes/control_node_clients.h"
 
 namespace meridian::edge {
 

@@ -12,13 +12,11 @@ MonitoringLink::MonitoringLink(EventLoop& loop, ControlNodeClients& servers, Mon
     : loop_(loop),
       servers_(servers),
       edge_(edge),
-      nodes_(servers.size()),
-      hold_reporter_(servers.make_hold_reporter(
-          loop,
-          [this](const recovery::HoldAnswer& answer) {
-            if (!answer.released.empty()) hold_ = BlockHold::kReleased;
-          },
-          logger)),
+      hold_reporter_({loop, servers,
+                      [this](const recovery::HoldAnswer& answer) {
+                        if (!answer.released.empty()) hold_ = BlockHold::kReleased;
+                      },
+                      logger}),
       timer_(loop, [this] { collect_digests(); }) {
   collect_digests();
 }
@@ -27,8 +25,9 @@ MonitoringLink::MonitoringLink(EventLoop& loop, ControlNodeClients& servers, Mon
 void MonitoringLink::collect_digests() {
   constexpr std::int64_t kMaxPauseMs = 2000;
   timer_.arm(kMaxPauseMs);
+  servers_.align(nodes_);
   for (const wire::SiteDigests& digests : edge_.take_digests()) {
-    for (Node& node : nodes_) node.digests.add(digests, loop_.now_ms());
+    for (auto& [index, node] : nodes_) node.digests.add(digests, loop_.now_ms());
   }
 }
 
@@ -63,7 +62,7 @@ void MonitoringLink::on_report_accepted(std::size_t node, std::string_view body)
 void MonitoringLink::apply_blocks(const wire::BlockSet& blocks) {
   edge_.set_blocks(blocks);
   hold_ = BlockHold::kNone;
-  hold_reporter_->set_report(nullptr);
+  hold_reporter_.set_report(nullptr);
 }
 
 void MonitoringLink::on_restored_blocks(const wire::BlockSet& blocks) {
@@ -71,7 +70,7 @@ void MonitoringLink::on_restored_blocks(const wire::BlockSet& blocks) {
   if (std::exchange(hold_, BlockHold::kHeld) == BlockHold::kHeld) return;
   recovery::Records records = {{recovery::kBlocksKey, wire::to_json_object(edge_.current_blocks())}};
   // A revision is the sum of an era and a sequence number, and so identifies the lost entry by itself.
-  hold_reporter_->set_report(std::make_shared<const recovery::HoldReport>(recovery::HoldReport{
+  hold_reporter_.set_report(std::make_shared<const recovery::HoldReport>(recovery::HoldReport{
       {.era = edge_.current_blocks().revision}, recovery::digest_of(records), std::move(records)}));
 }
 

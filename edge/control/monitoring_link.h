@@ -2,14 +2,16 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string_view>
 #include <vector>
 
-#include "edge/control/control_node_clients.h"
 #include "edge/control/unreported_digests.h"
 #include "lib/base/cancellation.h"
 #include "lib/http/endpoints/scrape_request.h"
+#include "lib/nodes/control_node_clients.h"
+#include "lib/recovery/hold_reporter.h"
 #include "lib/wire/block.h"
 
 namespace meridian::edge {
@@ -51,10 +53,10 @@ class MonitoringLink {
   EventLoop& loop_;
   ControlNodeClients& servers_;
   MonitoringEndpoint& edge_;
-  std::deque<Node> nodes_;
+  std::map<std::size_t, Node> nodes_;
   // After a restore, the edge keeps its newer blocks until a node releases them.
   BlockHold hold_ = BlockHold::kNone;
-  const std::unique_ptr<recovery::HoldReporter> hold_reporter_;
+  recovery::HoldReporter hold_reporter_;
   CancellationSource cancellation_;
   Timer timer_;
 };

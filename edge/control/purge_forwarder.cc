@@ -44,7 +44,7 @@ void PurgeForwarder::forward_purge(ForwardedPurge forwarded, Done done) {
   const PendingIterator pending = pending_.emplace(pending_.end());
   pending->request = std::move(forwarded);
   pending->done = std::move(done);
-  pending->first_server = link_.server_index();
+  pending->server = link_.server_index();
   pending->deadline = std::make_unique<Timer>(loop_, [this, pending] {
     if (pending->seq != 0)
       return complete_purge(pending, {PurgeResult::Kind::kLogged, pending->seq, 0,
@@ -67,8 +67,9 @@ void PurgeForwarder::send_attempt(PendingIterator pending) {
   request.body = serialize(pending->request.purge);
   request.timeout_ms = options_.attempt_ms;
   pending->seq_at_attempt = state_.log_cursor().position().seq;
+  if (pending->tries++ > 0) pending->server = servers_.next_after(pending->server);
   pending->running =
-      servers_.client_at(pending->first_server + pending->tries++)
+      servers_.client_at(pending->server)
           .send(std::move(request), [this, pending](const Result<http::ClientResponse>& answer) {
             on_response(pending, answer);
           });
@@ -94,8 +95,7 @@ void PurgeForwarder::on_response(PendingIterator pending, const Result<http::Cli
   // purge was logged earlier, or the log was replaced and reuses numbers. To find out, reopen the event
   // stream at that node. The current stream cannot tell: it may be dead, or come from a node that still has
   // the old log.
-  if (pending->seq <= pending->seq_at_attempt)
-    link_.reopen_stream(pending->first_server + pending->tries - 1);
+  if (pending->seq <= pending->seq_at_attempt) link_.reopen_stream(pending->server);
   on_events_applied();
 }
 

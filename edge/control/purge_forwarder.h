@@ -6,10 +6,10 @@
 #include <memory>
 #include <string>
 
-#include "edge/control/control_node_clients.h"
 #include "edge/control/control_state.h"
 #include "edge/control/event_stream_client.h"
 #include "lib/net/loop/event_loop.h"
+#include "lib/nodes/control_node_clients.h"
 #include "lib/wire/purge.h"
 
 namespace meridian::edge {
@@ -66,7 +66,7 @@ class PurgeForwarder {
     ForwardedPurge request;
     Done done;
     std::size_t tries = 0;
-    std::size_t first_server = 0;
+    std::size_t server = 0;            // the node of the last attempt
     std::uint64_t seq_at_attempt = 0;  // this edge's log position when the last attempt was sent
     std::uint64_t seq = 0;             // the purge's sequence number; 0 until it is known to be logged
     bool repeated = false;

@@ -17,14 +17,13 @@ Result<std::unique_ptr<SecretStreamClient>> SecretStreamClient::start(Dependenci
   auto loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   std::unique_ptr<SecretStreamClient> client(new SecretStreamClient(std::move(parts), *std::move(loop)));
-  auto servers = ControlNodeClients::create(*client->loop_, *client->resolver_, client->deps_.link.servers,
-                                            std::to_string(system_random().next_u64()), client->deps_.tls);
+  auto servers = ControlNodeClients::create(*client->loop_, *client->resolver_, client->deps_.nodes);
   if (!servers) return Failure(servers.error());
   client->servers_ = *std::move(servers);
-  client->hold_reporter_ = client->servers_->make_hold_reporter(
-      *client->loop_,
+  client->hold_reporter_ = std::make_unique<recovery::HoldReporter>(recovery::HoldReporter::Dependencies{
+      *client->loop_, *client->servers_,
       [self = client.get()](const recovery::HoldAnswer& answer) { self->on_hold_answer(answer); },
-      client->deps_.logger);
+      client->deps_.logger});
   client->mark_ = client->deps_.folder.read_mark();
   client->reconnect_.arm(0);
   client->thread_.start("secrets", *client->loop_);
@@ -133,7 +132,7 @@ void SecretStreamClient::on_stream_lost(const std::string& why) {
   if (++tries_ > servers_->size() && !why.empty() && std::exchange(logged_error_, why) != why)
     deps_.logger.warning("cannot get secrets from any control node, so the edge keeps its current ones: " +
                          why);
-  ++server_;
+  server_ = servers_->next_after(server_);
   reconnect_.arm(
       reconnect_backoff_ms(tries_, servers_->size(), deps_.link.retry_ms, loop_->random().next_u64()));
 }

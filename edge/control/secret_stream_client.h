@@ -6,11 +6,11 @@
 #include <string>
 
 #include "config/schema/edge_config.h"
-#include "edge/control/control_node_clients.h"
 #include "edge/control/secret_folder.h"
 #include "lib/base/logger.h"
 #include "lib/net/loop/loop_thread.h"
-#include "lib/net/tls/tls.h"
+#include "lib/nodes/control_node_clients.h"
+#include "lib/recovery/hold_reporter.h"
 
 namespace meridian::edge {
 
@@ -26,7 +26,7 @@ class SecretStreamClient {
  public:
   struct Dependencies {
     config::ControlLinkConfig link;
-    std::shared_ptr<TlsClientContext> tls;  // shows the edge's certificate
+    ControlNodeClients::Options nodes;  // with the edge's certificate
     SecretFolder folder;
     std::function<void(ReceivedSecrets)> on_received;  // called on the client's thread
     Logger logger;

@@ -70,9 +70,9 @@ bool StopNotifier::save_stop(std::string_view text) const {
 void StopNotifier::send_to_all_nodes(const http::ClientRequest& request,
                                      const http::HttpClient::Done& on_response) {
   requests_.clear();
-  unanswered_ = deps_.nodes;
-  for (std::size_t node = 0; node < deps_.nodes; ++node)
-    requests_.push_back(deps_.send(node, request, on_response));
+  const std::vector<std::size_t> nodes = deps_.nodes();
+  unanswered_ = nodes.size();
+  for (const std::size_t node : nodes) requests_.push_back(deps_.send(node, request, on_response));
 }
 
 void StopNotifier::set_listed_as_stopped(bool is_listed) {
@@ -145,7 +145,7 @@ void StopNotifier::on_return_response(const Response& response) {
   const Result<wire::Json> json = wire::Json::parse(response->body);
   if (const wire::Json* const position = response->status == 200 && json ? json->find("position") : nullptr)
     returned_at_ = position->number();
-  if ((response->status == 404 || response->status == 405) && ++older_nodes_ == deps_.nodes)
+  if ((response->status == 404 || response->status == 405) && ++older_nodes_ == requests_.size())
     returned_at_ = log_position();
   on_events_applied();
 }

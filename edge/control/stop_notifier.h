@@ -26,7 +26,7 @@ class StopNotifier {
     ssd::Disk& disk;
     ControlState& state;
     std::string folder;
-    std::size_t nodes = 0;
+    std::function<std::vector<std::size_t>()> nodes;
     std::function<std::unique_ptr<AsyncOperation>(std::size_t node, http::ClientRequest,
                                                   http::HttpClient::Done)>
         send;

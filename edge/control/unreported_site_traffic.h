@@ -19,7 +19,12 @@ class UnreportedSiteTraffic {
   // Returns the cumulative counts of each site since the process started.
   using CountFunction = std::function<std::vector<wire::SiteTraffic>()>;
 
-  explicit UnreportedSiteTraffic(std::int64_t now_ms) : sampled_ms_(now_ms) {}
+  // Leaves out what `count` has counted until now.
+  explicit UnreportedSiteTraffic(std::int64_t now_ms, const CountFunction& count = nullptr)
+      : sampled_ms_(now_ms) {
+    if (count != nullptr) sample_totals(count(), now_ms);
+    unreported_.clear();
+  }
 
   // Adds pending counts to a report, up to the report's limit. `count` may be nullptr.
   void add_to_report(wire::EdgeStatusReport& report, const CountFunction& count, std::int64_t now_ms);

@@ -159,6 +159,13 @@ bool can_withdraw_from_dns(const config::EdgeConfig& config, const FleetState& f
          std::ranges::any_of(fleet.edges, [&](const auto& other) { return can_take_clients(config, other); });
 }
 
+bool has_other_edge_in_region(const config::EdgeConfig& config, const FleetState& fleet) {
+  const wire::EdgeRecordView* const self = fleet.find_edge(config.peers ? config.peers->self : config.name);
+  return self != nullptr && std::ranges::any_of(fleet.edges, [&](const wire::EdgeRecordView& other) {
+           return other.region == self->region && can_take_clients(config, other);
+         });
+}
+
 bool has_serving_successor(const config::EdgeConfig& config, const FleetState& fleet) {
   return std::ranges::any_of(fleet.edges, [&](const wire::EdgeRecordView& other) {
     return can_take_clients(config, other) &&

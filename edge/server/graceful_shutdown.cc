@@ -22,13 +22,13 @@ constexpr std::int64_t kOnlyEdgeDrainMs = 3000;
 
 GracefulShutdown::GracefulShutdown(EventLoop& main_loop, const ActiveSites& sites, RouteAnnouncer& announcer,
                                    Listeners& listeners, WorkerPool& workers, TieredCache& cache,
-                                   std::unique_ptr<DnsWithdrawal> dns)
+                                   ClientWithdrawals withdrawals)
     : sites_(sites),
       announcer_(announcer),
       listeners_(listeners),
       workers_(workers),
       cache_(cache),
-      dns_(std::move(dns)),
+      withdrawals_(std::move(withdrawals)),
       timeout_(main_loop, [this] { on_timeout(); }) {}
 
 void GracefulShutdown::begin(std::function<void()> done) {
@@ -39,13 +39,18 @@ void GracefulShutdown::begin(std::function<void()> done) {
     stop_limit_ms_ =
         sites_.config().drain_timeout_ms + DnsWithdrawal::kVerdictMs + DnsWithdrawal::kMaxSuccessorWaitMs;
   }
-  pending_tasks_ = 2;
+  const bool must_move_clients = withdrawals_.dns != nullptr && !is_replaced_;
+  pending_tasks_ = must_move_clients ? 4 : 2;
   announcer_.withdraw_gracefully([this] { on_withdrawn(); });
-  if (dns_ == nullptr || is_replaced_) return on_withdrawn();
-  dns_->begin(sites_.config().dns_ttl_ms, sites_.config().drain_timeout_ms, [this](std::int64_t waited_ms) {
-    dns_wait_ms_ = waited_ms;
-    on_withdrawn();
-  });
+  if (must_move_clients) {
+    const auto on_clients_moved = [this](std::int64_t waited_ms) {
+      withdrawal_ms_ = std::max(withdrawal_ms_, waited_ms);
+      on_withdrawn();
+    };
+    withdrawals_.dns->begin(sites_.config().dns_ttl_ms, sites_.config().drain_timeout_ms, on_clients_moved);
+    withdrawals_.balancer->begin(sites_.config().drain_timeout_ms, on_clients_moved);
+  }
+  on_withdrawn();
 }
 
 void GracefulShutdown::on_withdrawn() {
@@ -59,7 +64,7 @@ void GracefulShutdown::close_listeners() {
   if (must_clients_wait) {
     for (const ListenSocket* socket : listeners_.sockets()) store_descriptor_in_systemd(socket->fd());
   }
-  const std::int64_t left_ms = config.drain_timeout_ms - dns_wait_ms_;
+  const std::int64_t left_ms = config.drain_timeout_ms - withdrawal_ms_;
   const std::int64_t timeout_ms = std::min<std::int64_t>(
       must_clients_wait ? kOnlyEdgeDrainMs : config.drain_timeout_ms,
       std::max(left_ms, std::clamp(left_ms + kMaxOverrunMs, kMinDrainMs, kMinDrainAfterDnsMs)));

@@ -3,12 +3,11 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <memory>
 
 #include "edge/announce/route_announcer.h"
-#include "edge/health/dns_withdrawal.h"
 #include "edge/listen/listeners.h"
 #include "edge/server/active_sites.h"
+#include "edge/server/client_withdrawals.h"
 #include "edge/server/tiered_cache.h"
 #include "edge/worker/worker_pool.h"
 #include "lib/net/loop/event_loop.h"
@@ -22,16 +21,15 @@ inline std::int64_t ram_to_ssd_flush_timeout_ms(std::int64_t drain_timeout_ms) {
 }
 
 // The graceful shutdown of an edge, in this order:
-//  1. Withdraw the announced addresses and leave DNS, and wait for routers and clients to follow.
+//  1. Withdraw the announced addresses and leave DNS, and wait for routers, load balancers and clients.
 //  2. Close the listeners.
 //  3. Finish the running requests, and meanwhile copy RAM to the SSD tier, within `drain_timeout`.
 // Main thread only, unless noted.
 class GracefulShutdown {
  public:
-  // `dns` is nullptr outside a fleet.
   GracefulShutdown(EventLoop& main_loop, const ActiveSites& sites, RouteAnnouncer& announcer,
                    Listeners& listeners, WorkerPool& workers, TieredCache& cache,
-                   std::unique_ptr<DnsWithdrawal> dns);
+                   ClientWithdrawals withdrawals);
 
   // Calls `done` once, when the drain is complete or has timed out. Does nothing if a drain has begun.
   void begin(std::function<void()> done);
@@ -55,8 +53,8 @@ class GracefulShutdown {
   Listeners& listeners_;
   WorkerPool& workers_;
   TieredCache& cache_;
-  const std::unique_ptr<DnsWithdrawal> dns_;
-  std::int64_t dns_wait_ms_ = 0;
+  const ClientWithdrawals withdrawals_;
+  std::int64_t withdrawal_ms_ = 0;
   std::atomic<bool> has_begun_{false};
   std::atomic<std::int64_t> stop_limit_ms_{0};
   bool is_replaced_ = false;

@@ -52,7 +52,7 @@ void SecretUpdater::start_stream() {
       if (!token.is_cancelled()) on_received(received);
     });
   };
-  auto stream = SecretStreamClient::start({link_, deps_.tls, folder_, post, deps_.logger});
+  auto stream = SecretStreamClient::start({link_, deps_.nodes, folder_, post, deps_.logger});
   if (!stream) return deps_.logger.error("cannot follow the fleet's secrets: " + stream.error().context);
   stream_ = *std::move(stream);
 }

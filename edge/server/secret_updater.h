@@ -21,7 +21,7 @@ class SecretUpdater {
   struct Dependencies {
     EventLoop& loop;
     const FleetConfigLoader& fleet_config;
-    std::shared_ptr<TlsClientContext> tls;  // shows the edge's certificate to control nodes
+    ControlNodeClients::Options nodes;  // with the edge's certificate
     std::function<bool()> is_draining;
     std::function<Result<std::string>()> reload;
     // Tries the desired version of the fleet configuration again.

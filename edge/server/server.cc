@@ -4,8 +4,6 @@
 
 #include <utility>
 
-#include "edge/fleet/control_report.h"
-#include "edge/health/health_status.h"
 #include "edge/server/edge_registry.h"
 #include "edge/store/tier_report.h"
 #include "lib/base/version.h"
@@ -130,13 +128,13 @@ Result<void> Server::join_fleet(bool is_upgrade) {
 }
 
 void Server::create_secret_updater(bool is_upgrade) {
-  std::shared_ptr<TlsClientContext> tls = agent_->control_thread().control_plane_tls_context();
-  if (tls == nullptr) return;
+  auto nodes = agent_->control_thread().control_node_options();
+  if (!nodes) return;
   secrets_ = std::make_unique<SecretUpdater>(
       config(), is_upgrade,
       SecretUpdater::Dependencies{.loop = main_loop_,
                                   .fleet_config = fleet_config_loader(),
-                                  .tls = std::move(tls),
+                                  .nodes = *std::move(nodes),
                                   .is_draining = [this] { return is_draining(); },
                                   .reload = [this] { return reload_and_record_result(); },
                                   .apply_fleet_config = [this] { apply_fleet_config(); },
@@ -228,35 +226,12 @@ Result<void> Server::open_listeners(InheritedSockets& inherited) {
   return {};
 }
 
-std::unique_ptr<DnsWithdrawal> Server::create_dns_withdrawal() {
-  if (!agent_) return nullptr;
-  const auto count_requests = [this] {
-    if (probe_status_.is_stopping()) return probe_status_.requests_while_stopping();
-    wire::EdgeStatusReport totals;
-    add_request_totals(counters_->all_counters(), totals);
-    return totals.requests;
-  };
-  const auto announce = [this] {
-    if (!subscriptions_->has_steering_map() ||
-        !can_withdraw_from_dns(config(), *subscriptions_->health().state()))
-      return false;
-    probe_status_.mark_stopping();
-    return true;
-  };
-  const auto has_own_address = [this] {
-    return subscriptions_->has_steering_map() &&
-           has_own_dns_address(config(), *subscriptions_->health().state());
-  };
-  const auto has_successor = [this] {
-    return has_serving_successor(config(), *subscriptions_->health().state());
-  };
-  return std::make_unique<DnsWithdrawal>(DnsWithdrawal::Dependencies{
-      main_loop_, count_requests, announce, logger_, has_own_address, has_successor});
-}
-
 void Server::start_threads() {
-  drain_ = std::make_unique<GracefulShutdown>(main_loop_, sites_, announcer_, *listeners_, *workers_, *cache_,
-                                              create_dns_withdrawal());
+  drain_ = std::make_unique<GracefulShutdown>(
+      main_loop_, sites_, announcer_, *listeners_, *workers_, *cache_,
+      agent_
+          ? make_client_withdrawals(main_loop_, sites_, *subscriptions_, probe_status_, *counters_, logger_)
+          : ClientWithdrawals());
   problem_monitor_ = std::make_unique<ProblemMonitor>(
       main_loop_,
       ProblemMonitor::Sources{.sites = sites_,

@@ -132,7 +132,6 @@ class Server {
   [[nodiscard]] Result<void> create_cache();
   [[nodiscard]] Result<void> create_workers();
   [[nodiscard]] Result<void> open_listeners(InheritedSockets& inherited);
-  std::unique_ptr<DnsWithdrawal> create_dns_withdrawal();
   void start_threads();
 
   [[nodiscard]] Result<std::string> reload_and_record_result();

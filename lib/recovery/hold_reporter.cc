@@ -7,7 +7,7 @@
 namespace meridian::recovery {
 
 HoldReporter::HoldReporter(Dependencies deps)
-    : deps_(std::move(deps)), requests_(deps_.nodes), timer_(deps_.loop, [this] { send_to_idle_nodes(); }) {}
+    : deps_(std::move(deps)), timer_(deps_.loop, [this] { send_to_idle_nodes(); }) {}
 
 void HoldReporter::set_report(std::shared_ptr<const HoldReport> report) {
   if (report == report_) return;
@@ -15,19 +15,18 @@ void HoldReporter::set_report(std::shared_ptr<const HoldReport> report) {
     deps_.logger.warning(
         "the control plane's log has lost entries, so the newer state stays in use; see `meridian recovery`");
   const std::shared_ptr<const HoldReport> last = std::exchange(report_, std::move(report));
-  for (auto& request : requests_) request.reset();
+  requests_.clear();
   if (report_ != nullptr) return timer_.arm(1);
   timer_.cancel();
   deps_.logger.info("the control plane's state is in use again");
   // A node does not notice by itself that later entries have ended the hold. Only events can do that.
   if (!separate_key_of(*last->records).empty()) return;
-  for (std::size_t node = 0; node < requests_.size(); ++node)
-    send(node, {last->mark, digest_of({}), Records()});
+  for (const std::size_t node : deps_.nodes.in_use()) send(node, {last->mark, digest_of({}), Records()});
 }
 
 void HoldReporter::send_to_idle_nodes() {
   timer_.arm(kIntervalMs);
-  for (std::size_t node = 0; node < requests_.size(); ++node) {
+  for (const std::size_t node : deps_.nodes.in_use()) {
     if (requests_[node] == nullptr) send(node, {report_->mark, report_->digest, std::nullopt});
   }
 }
@@ -37,11 +36,11 @@ void HoldReporter::send(std::size_t node, const HoldReport& report) {
   http::ClientRequest request;
   request.method = "POST";
   request.target = kReportPath;
-  request.fields = deps_.request_headers();
+  request.fields = deps_.nodes.request_headers();
   http::append_field(request.fields, "Content-Type", "application/json");
   request.timeout_ms = with_records ? 60'000 : 5000;
   request.body = serialize(report);
-  requests_[node] = deps_.client_at(node).send(
+  requests_[node] = deps_.nodes.client_at(node).send(
       std::move(request), [this, node, with_records](const Result<http::ClientResponse>& response) {
         on_response(node, with_records, response);
       });

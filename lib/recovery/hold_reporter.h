@@ -1,13 +1,12 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
-#include <string>
-#include <vector>
 
 #include "lib/base/logger.h"
-#include "lib/http/endpoints/client.h"
 #include "lib/net/loop/event_loop.h"
+#include "lib/nodes/control_node_clients.h"
 #include "lib/recovery/messages.h"
 
 namespace meridian::recovery {
@@ -20,9 +19,7 @@ class HoldReporter {
 
   struct Dependencies {
     EventLoop& loop;
-    std::size_t nodes = 0;
-    std::function<http::HttpClient&(std::size_t)> client_at;
-    std::function<std::string()> request_headers;
+    ControlNodeClients& nodes;
     std::function<void(const HoldAnswer&)> on_answer;
     Logger logger;
   };
@@ -41,7 +38,7 @@ class HoldReporter {
 
   const Dependencies deps_;
   std::shared_ptr<const HoldReport> report_;
-  std::vector<std::unique_ptr<AsyncOperation>> requests_;
+  std::map<std::size_t, std::unique_ptr<AsyncOperation>> requests_;  // by node
   int logged_status_ = 0;
   Timer timer_;
 };

@@ -1,5 +1,6 @@
 #include "tests/sim/edge_link.h"
 
+#include <ranges>
 #include <utility>
 
 #include "lib/http/message.h"
@@ -24,8 +25,11 @@ EdgeLink::EdgeLink(EventLoop& loop, ssd::Disk& disk, edge::PurgeIndex& index,
     return send_stop_notice(loop, machine, *nodes[node], request, std::move(done));
   };
   send_to_leader_ = [send](const http::ClientRequest& request) { send(0, request, [](const auto&) {}); };
+  const auto indexes = [count = nodes.size()] {
+    return std::views::iota(0UZ, count) | std::ranges::to<std::vector>();
+  };
   stops_ = std::make_unique<edge::StopNotifier>(edge::StopNotifier::Dependencies{
-      loop, disk, state_, "/state", nodes.size(), send, [this] { return !is_first_; }, [] {}});
+      loop, disk, state_, "/state", indexes, send, [this] { return !is_first_; }, [] {}});
 }
 
 void EdgeLink::start() { connect(); }

@@ -22,7 +22,8 @@ class FollowingEdge final : private edge::ControlSubscriber {
   FollowingEdge(EventLoop& loop, SimDisk& disk, const std::vector<std::string>& nodes, FleetView& view)
       : view_(view),
         state_(disk, {.folder = "/state", .journal_bytes = 4096}, sink_),
-        servers_(*edge::ControlNodeClients::create(loop, resolver_, nodes, "edge", nullptr)),
+        servers_(*ControlNodeClients::create(
+            loop, resolver_, {std::make_shared<ControlNodeAddresses>(nodes), nullptr, "edge"})),
         stream_(loop, *servers_, state_, {1000, 2000, 500}, [] {}, {}) {
     servers_->set_token(std::string(kAdminToken));
     state_.subscribe(*this);
@@ -65,7 +66,7 @@ class FollowingEdge final : private edge::ControlSubscriber {
   edge::PurgeIndexSink sink_{purges_};
   edge::ControlState state_;
   Literals resolver_;
-  std::unique_ptr<edge::ControlNodeClients> servers_;
+  std::unique_ptr<ControlNodeClients> servers_;
   edge::EventStreamClient stream_;
 };
 
@@ -85,7 +86,7 @@ inline std::unique_ptr<name_server::FleetEventStream> follow_as_name_server(
     for (const std::string& region : regions) view["drain " + region] = "yes";
   };
   return *name_server::FleetEventStream::create(
-      loop, config,
+      loop, config, std::make_shared<ControlNodeAddresses>(nodes),
       {.fleet_config = [&view](const wire::FleetConfigVersion& version) { view["config"] = *version.text; },
        .verdicts = ignore,
        .draining = set_drains,

@@ -20,7 +20,7 @@ inline bool is_name_server_token(const ApiToken& token) {
 inline bool is_name_server_route(const Route& route) {
   return route.id == RouteId::kStream || route.id == RouteId::kJoinObservers ||
          route.id == RouteId::kNameServerReport || route.id == RouteId::kHoldReport ||
-         route.id == RouteId::kUploadMetrics;
+         route.id == RouteId::kUploadMetrics || route.id == RouteId::kNodes;
 }
 
 }  // namespace meridian::control

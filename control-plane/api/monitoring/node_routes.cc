@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "lib/base/random.h"
+#include "lib/nodes/control_node_addresses.h"
+
 namespace meridian::control {
 namespace {
 
@@ -20,7 +23,16 @@ std::string_view unavailability_reason(const ClusterLog& log) {
   return log.has_loaded_state() ? "the store does not answer" : "the log is still being read";
 }
 
+NodeRoutes::NodeRoutes(EventLoop& loop, const ClusterLog& log, const LogStore& store,
+                       stats::MetricsRegistry& registry, std::vector<std::string> nodes)
+    : log_(log),
+      store_(store),
+      metrics_(loop, registry),
+      description_(serialize(NodeDescription{std::to_string(system_random().next_u64()), std::move(nodes)})) {
+}
+
 void NodeRoutes::handle(RouteId route, const ApiRequest& request) {
+  if (route == RouteId::kNodes) return request.respond({.body = description_});
   if (route == RouteId::kMetrics)
     return metrics_.request_page(
         http::negotiate_metrics_format(request.call->request().fields),

@@ -1,11 +1,15 @@
 #include "control-plane/cli/client/api_session.h"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "lib/base/aead.h"
 #include "lib/base/digest.h"
+#include "lib/nodes/control_node_addresses.h"
 
 namespace meridian::cli {
 namespace {
@@ -312,6 +316,19 @@ Result<void> ApiSession::stream(const http::ClientRequest& request,
   if (!answer) return Failure(answer.error());
   if (answer->status != 200) return refused(answer->status, answer->body);
   return *std::move(end);
+}
+
+void add_listed_nodes_to_login(ApiSession& session, const std::string& path) {
+  struct stat info{};
+  if (::lstat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode) || info.st_uid != ::geteuid()) return;
+  const Result<wire::Json> description = session.request_json("GET", "/v1/nodes");
+  Result<SavedLogin> login = read_login(path);
+  if (!description || !login || login->servers != session.server_urls()) return;
+  for (const std::string& url : parse_node_description(description->to_text()).nodes) {
+    if (!std::ranges::contains(login->servers, url) && login->servers.size() < kMaxLoginServers)
+      login->servers.push_back(url);
+  }
+  if (login->servers != session.server_urls()) static_cast<void>(write_login(path, *login));
 }
 
 }  // namespace meridian::cli

@@ -92,4 +92,8 @@ class ApiSession {
   std::int64_t restart_wait_ms_ = 0;  // the remaining time
 };
 
+// Adds the nodes that the session's node lists to the user's own login at `path`, so that commands outlast
+// the loss of the nodes that were named at the login. Ignores failures.
+void add_listed_nodes_to_login(ApiSession& session, const std::string& path);
+
 }  // namespace meridian::cli

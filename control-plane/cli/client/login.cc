@@ -19,12 +19,11 @@ namespace meridian::cli {
 namespace {
 
 constexpr std::size_t kMaxBytes = 64 * 1024;
-constexpr std::size_t kMaxServers = 32;
 
 // Reads the additional servers. The first stays in `server`, for compatibility with older releases.
 void read_more_servers(wire::JsonObjectReader& fields, SavedLogin& login) {
   const wire::Json* const more =
-      fields.has_member("more_servers") ? fields.read_array("more_servers", kMaxServers) : nullptr;
+      fields.has_member("more_servers") ? fields.read_array("more_servers", kMaxLoginServers) : nullptr;
   for (std::size_t i = 0; more != nullptr && i < more->items().size(); ++i) {
     if (!more->items()[i].is_kind(wire::Json::Kind::kString))
       fields.report_invalid("more_servers", "must be strings");

@@ -15,6 +15,7 @@ struct SavedLogin {
   std::string pin = {};      // pinned CA certificate for https, as its SHA-256 fingerprint in hex
 };
 
+inline constexpr std::size_t kMaxLoginServers = 32;
 inline constexpr std::string_view kNotLoggedIn =
     "not logged in; use `sudo meridian` on the control node, or run: meridian login --server URL "
     "--token-file FILE";

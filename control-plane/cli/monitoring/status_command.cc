@@ -69,6 +69,8 @@ Result<StatusAnswers> fetch_status_answers(const CliOptions& options) {
   if ((*session)->is_local()) return fetch_local_answers(**session, options.site);
   auto overview = (*session)->request_json("GET", "/v1/overview");
   if (!overview) return Failure(overview.error());
+  add_listed_nodes_to_login(**session,
+                            options.login_file.empty() ? default_login_path() : options.login_file);
   const std::string query = options.site.empty() ? "" : "?site=" + url_encode(options.site);
   auto problems = overview->find("status") == nullptr
                       ? problems_of_older_node(*overview)

@@ -85,7 +85,10 @@ class EdgeIdentityTest : public testing::Test {
   void begin(const Node& node) {
     auto opened = EdgeIdentity::load_from_disk(
         *loop_, *resolver_,
-        {.servers = {node.url()}, .folder = folder_.path(), .ca_file = "", .token_file = folder_ / "token"},
+        {.nodes = std::make_shared<ControlNodeAddresses>(std::vector{node.url()}),
+         .folder = folder_.path(),
+         .ca_file = "",
+         .token_file = folder_ / "token"},
         {.changed = [this] { ++changes_; },
          .peer_identity_changed = [] {},
          .on_error = [this](const std::string& sentence) { troubles_.push_back(sentence); }});

@@ -100,7 +100,10 @@ class QuestionLinkTest : public testing::Test {
   const std::unique_ptr<Resolver> resolver_ = Resolver::create(*loop_, {});
   AskingNode node_{*loop_};
   const std::unique_ptr<ControlNodeClients> servers_ =
-      ControlNodeClients::create(*loop_, *resolver_, {node_.url()}, "fra-1", nullptr).value();
+      ControlNodeClients::create(
+          *loop_, *resolver_,
+          {std::make_shared<ControlNodeAddresses>(std::vector{node_.url()}), nullptr, "fra-1"})
+          .value();
   Workers workers_;
   LiveTrafficQueryResponder link_{*loop_, *servers_, workers_, {.max_queries = 2}};
 };

@@ -36,7 +36,7 @@ class StopNotifierTest : public control::SteppedTest {
   http::HttpClient::Done on_response_;
   int completions_ = 0;
   StopNotifier notifier_{
-      {*loop_, disk_, state_, "d", 1,
+      {*loop_, disk_, state_, "d", [] { return std::vector<std::size_t>{0}; },
        [this](std::size_t, const http::ClientRequest& request, http::HttpClient::Done done) {
          target_ = request.target;
          on_response_ = std::move(done);

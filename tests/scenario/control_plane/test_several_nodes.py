@@ -38,3 +38,52 @@ def test_command_skips_silent_nodes_if_the_remaining_one_is_not_ready(start, tmp
                 silent.accept()[0].close()
                 connections += 1
     assert connections == 2, "one check of readiness for each"
+
+
+def test_machines_and_logins_follow_the_nodes_until_none_of_the_first_is_left(start, tmp_path, app, etcd):  # noqa: F811
+    def restart_node(number, listed):
+        if number in running:
+            running.pop(number).stop()
+        file = tmp_path / f"node-{number}.yaml"
+        file.write_text(json.dumps({**json.loads(file.read_text()), "nodes": [urls[each] for each in listed]}))
+        running[number] = fleet.start_node(number)
+
+    def nodes_in_use(folder):
+        file = tmp_path / folder / "control-nodes.json"
+        return json.loads(file.read_text())["in_use"] if file.exists() else []
+
+    def start_name_server():
+        return start("meridian-dns", "--join", token, "--data", tmp_path / "dns", "--name", "ns1", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0")
+
+    def name_server_states():
+        return [each["state"] for each in json.loads(fleet.call("GET", "/v1/problems", node=2)[1])["name_servers"]]
+
+    fleet = SecretFleet(start, tmp_path, app, nodes=3, etcd={"endpoints": etcd(1).clients, "lease": "2s"})
+    urls, running = fleet.servers, dict(enumerate(fleet.nodes))
+    # The machines know the first node under another name than the list has.
+    fleet.servers = [urls[0].replace("127.0.0.1", "localhost")]
+    assert fleet.run("login", "--server", fleet.servers[0], "--token-file", next(tmp_path.glob("node-*/admin.token")), "--ca", tmp_path / "node-0/ca.pem").returncode == 0
+    token = json.loads(fleet.run("join-token", "make", "dns", "--name-servers", "--output", "json").stdout)["token"]
+    fleet.join()
+    name_server = start_name_server()
+    assert fleet.apply({}).returncode == 0
+
+    for number in (0, 1):
+        restart_node(number, [0, 1])
+    until(lambda: nodes_in_use("edge") == nodes_in_use("dns") == urls[:2])
+    fleet.run("status")
+    running.pop(0).stop()
+    for number in (2, 1):
+        restart_node(number, [1, 2])
+    until(lambda: nodes_in_use("edge") == nodes_in_use("dns") == urls[1:])
+    fleet.run("status")
+
+    for process in (running.pop(1), fleet.edge.process, name_server):
+        process.stop()
+    fleet.start_edge()
+    start_name_server()
+    until(lambda: fleet.run("purge", "--all", "--wait", "--timeout", "2s").returncode == 0)
+    fleet.set("origin", "Bearer new", node=2)
+    assert fleet.apply({"request_headers": {"Authorization": {"secret": "origin"}}}).returncode == 0, fleet.printed[-1]
+    assert fleet.credential() == "Bearer new"
+    until(lambda: name_server_states() == ["up"])

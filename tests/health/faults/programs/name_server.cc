@@ -21,6 +21,7 @@ class NameServer final : public Program {
     const config::DnsConfig config = make_config();
     zones_.set_input_and_rebuild(client_locations());
     zones_.set_data_folder(folder_);
+    const auto nodes = std::make_shared<ControlNodeAddresses>(config.control.value().servers);
     monitor_ =
         name_server::RegionHealthMonitor::create(
             config,
@@ -34,7 +35,8 @@ class NameServer final : public Program {
                    if (heartbeat_ != nullptr) heartbeat_->send_soon();
                    if (!is_tracing()) return;
                    if (const auto report = monitor_->health_report()) trace_view(report->view);
-                 }})
+                 },
+             .control_nodes = nodes})
             .value();
     const name_server::SavedControlPlaneState saved = name_server::read_saved_state(folder_).value();
     monitor_->set_leader_verdicts(saved.verdicts);
@@ -42,10 +44,11 @@ class NameServer final : public Program {
     set_map(saved.map);
     if (!saved.fleet_config_text.empty()) set_fleet_config();
     stream_ =
-        name_server::FleetEventStream::create(*loop_, *config.control, stream_callbacks(), logger()).value();
+        name_server::FleetEventStream::create(*loop_, *config.control, nodes, stream_callbacks(), logger())
+            .value();
     const auto make_report = [this] { return build_report(); };
     heartbeat_ = name_server::ControlHeartbeat::create(
-                     *loop_, *config.control, make_report, [](const auto&) {},
+                     *loop_, *config.control, nodes, make_report, [](const auto&) {},
                      [this](std::size_t node, auto reports) {
                        monitor_->set_relayed_reports(node, std::move(reports));
                      })
