@@ -2,7 +2,6 @@ meridian_module(meridian_control_log UNIT control DIR log LINK meridian_base mer
 meridian_module(meridian_control_store UNIT control DIR store
   LINK meridian_control_log meridian_http SQLite3::SQLite3)
 meridian_module(meridian_rollout UNIT control DIR rollout LINK meridian_wire)
-meridian_module(meridian_verdicts UNIT steering DIR health LINK meridian_wire)
 meridian_module(meridian_observer UNIT steering DIR observer
   LINK meridian_verdicts meridian_probe meridian_config)
 meridian_module(meridian_steering UNIT steering DIR steering EXCEPT fleet LINK meridian_steering_map meridian_health)

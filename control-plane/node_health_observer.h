@@ -39,7 +39,9 @@ class NodeHealthObserver final : private LogObserver {
   }
   // Reports, as metrics, whether each neighbouring observer is reachable.
   void report_metrics(stats::MetricSink& scrape) const;
-  std::vector<ObserverReport> observer_reports() { return collect_node_observer_reports(*observer_); }
+  std::vector<verdicts::ObserverReport> observer_reports() {
+    return collect_node_observer_reports(*observer_);
+  }
 
  private:
   explicit NodeHealthObserver(Dependencies parts);

@@ -10,7 +10,7 @@ meridian_module(meridian_edge_control UNIT edge_cold DIR control
 meridian_module(meridian_edge_announce UNIT edge_cold DIR announce
   LINK meridian_edge_health meridian_config meridian_http meridian_wire meridian_stats)
 meridian_module(meridian_edge_health UNIT edge_cold DIR health
-  LINK meridian_edge_control meridian_probe meridian_config meridian_http meridian_wire meridian_stats)
+  LINK meridian_edge_control meridian_probe meridian_verdicts meridian_config meridian_http meridian_wire meridian_stats)
 meridian_module(meridian_edge_certificates UNIT edge_cold DIR certificates
   LINK meridian_edge_control meridian_acme meridian_probe meridian_config meridian_stats)
 meridian_module(meridian_edge_peers UNIT edge_hot DIR peers

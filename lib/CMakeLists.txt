@@ -54,6 +54,7 @@ meridian_module(meridian_geo UNIT lib_hot DIR geo
 meridian_module(meridian_steering_map UNIT lib_hot DIR steering
   COLD map_text
   LINK meridian_geo meridian_wire)
+meridian_module(meridian_verdicts UNIT lib_cold DIR verdicts LINK meridian_health)
 meridian_module(meridian_nodes UNIT lib_cold DIR nodes LINK meridian_http meridian_wire)
 meridian_module(meridian_recovery UNIT lib_cold DIR recovery LINK meridian_nodes)
 meridian_module(meridian_live UNIT lib_cold DIR live LINK meridian_http meridian_stats meridian_wire)

@@ -80,7 +80,7 @@ meridian_tests(health_test OPTIMIZED DIRS health/simulated
   LINK meridian_leader meridian_name_server)
 file(GLOB edge_folders RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} edge/*)
 meridian_tests(edge_test DIRS ${edge_folders} edge LINK meridian_edge)
-meridian_tests(control_plane_test DIRS control-plane/health control-plane lib/health
+meridian_tests(control_plane_test DIRS lib/verdicts control-plane lib/health
   SOURCES control-plane/store/etcd_servers.cc control-plane/store/failing_vfs.cc LINK meridian_control)
 meridian_tests(lib_test
   DIRS config docs lib/acme lib/coding lib/dns lib/geo lib/http lib/live lib/probe lib/representation lib/wire origin/files origin/server
@@ -104,7 +104,7 @@ meridian_use_precompiled(traffic_test cold_headers)
 add_test(NAME traffic_test COMMAND traffic_test)
 file(GLOB_RECURSE faults_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/health/faults/*.cc)
 add_executable(faults_test ${faults_sources} sim/etcd.cc sim/world.cc)
-target_link_libraries(faults_test PRIVATE meridian_control meridian_name_server GTest::gtest)
+target_link_libraries(faults_test PRIVATE meridian_control meridian_name_server meridian_edge_health GTest::gtest)
 target_compile_options(faults_test PRIVATE ${cold_options})
 target_link_options(faults_test PRIVATE LINKER:--defsym=gethostname=fixed_host_name)
 meridian_use_precompiled(faults_test cold_headers)

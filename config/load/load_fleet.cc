@@ -128,6 +128,17 @@ void warn_of_missing_health(const FleetConfig& config, Diagnostics& problems) {
         kWarning);
 }
 
+// Observers probe 64 addresses and ports of a region one by one, and any more in groups.
+void warn_of_large_regions(const FleetConfig& config, Diagnostics& problems) {
+  constexpr std::size_t kMaxWithTwoPorts = 32;
+  for (std::size_t i = 0; i < config.regions.size(); ++i) {
+    if (config.regions[i].addresses.size() > kMaxWithTwoPorts)
+      problems.warn(config_path_with_index("regions", i) + ".addresses",
+                    "with more than 32 addresses on two ports, or 64 on one, a dead address may stay in DNS; "
+                    "divide the region, or use a load balancer");
+  }
+}
+
 void check_fleet(FleetConfig& config, Diagnostics& problems) {
   for (FleetRegionConfig& region : config.regions) split_addresses(region);
   DuplicateChecker names(problems);
@@ -156,6 +167,7 @@ void check_fleet(FleetConfig& config, Diagnostics& problems) {
   check_stages(config, problems);
   check_stand_ins(config, problems);
   warn_of_missing_health(config, problems);
+  warn_of_large_regions(config, problems);
   if (config.acme) check_fleet_acme_config(*config.acme, problems);
   problems.check_within_budget([&] {
     check_steering(config, problems);

@@ -8,11 +8,11 @@
 #include "control-plane/dns/control_heartbeat.h"
 #include "control-plane/dns/saved_state.h"
 #include "control-plane/dns/soa_serial.h"
-#include "control-plane/health/report_index.h"
 #include "control-plane/observer/health_probe_settings.h"
 #include "control-plane/observer/node_observer_reports.h"
 #include "lib/health/fault_reasons.h"
 #include "lib/health/service_rank.h"
+#include "lib/verdicts/report_index.h"
 #include "lib/wire/fault_summary.h"
 #include "lib/wire/report.h"
 
@@ -57,13 +57,13 @@ std::vector<probe::ObservedEdge> region_probe_targets(const config::FleetConfig&
 
 // Adds the regions that edges find dead and nobody reaches from outside. Without such edges, any sign of life
 // removes a region, because a firewall may hide it from this node.
-void update_unreached_regions(std::span<const control::ObserverReport> reports,
+void update_unreached_regions(std::span<const verdicts::ObserverReport> reports,
                               std::set<std::string>& regions) {
-  const control::ReportIndex index(reports);
+  const verdicts::ReportIndex index(reports);
   for (const auto& [region, results] : index.observations_by_region()) {
     bool is_accused = false, is_reached = false;
-    bool is_alive = std::ranges::any_of(index.observers_in(region), &control::ObserverReport::is_edge);
-    for (const control::ProbeResultWithObserver& each : results) {
+    bool is_alive = std::ranges::any_of(index.observers_in(region), &verdicts::ObserverReport::is_edge);
+    for (const verdicts::ProbeResultWithObserver& each : results) {
       if (each.observation->state == wire::RegionHealthState::kDead)
         is_accused = is_accused || each.report->is_edge;
       else
@@ -124,7 +124,7 @@ Result<void> RegionHealthMonitor::load_saved_state() {
   Result<std::set<std::string>> unproven = read_unproven_addresses(folder_);
   if (!unproven) return Failure(unproven.error());
   saved_unproven_ = *std::move(unproven);
-  unproven_ = control::UnprovenAddresses(saved_unproven_);
+  unproven_ = verdicts::UnprovenAddresses(saved_unproven_);
   if (!has_control_) return {};
   Result<std::set<std::string>> reached = load_ever_reachable_regions(folder_);
   if (!reached) return Failure(reached.error());
@@ -157,7 +157,7 @@ void RegionHealthMonitor::set_fleet_config(const config::FleetConfig& fleet) {
           "document");
     return observer_->configure(std::nullopt);
   }
-  std::set<control::UnprovenAddresses::RegionAndAddress> listed;
+  std::set<verdicts::UnprovenAddresses::RegionAndAddress> listed;
   for (const config::FleetRegionConfig& region : fleet.regions) {
     regions_.push_back(region.name);
     for (const SocketAddress& address : region.addresses)
@@ -224,15 +224,15 @@ void RegionHealthMonitor::set_relayed_reports(std::size_t node,
   if (leader_.is_withholding()) count_health_votes();
 }
 
-std::vector<control::ObserverReport> RegionHealthMonitor::collect_reports() {
-  std::vector<control::ObserverReport> reports = control::collect_node_observer_reports(*observer_);
+std::vector<verdicts::ObserverReport> RegionHealthMonitor::collect_reports() {
+  std::vector<verdicts::ObserverReport> reports = control::collect_node_observer_reports(*observer_);
   for (const auto& [node, relay] : relays_) {
     if (relay.reports)
-      control::append_relayed_reports(*relay.reports, deps_.loop.clock().mono_ms() - relay.received_ms,
-                                      reports);
+      verdicts::append_relayed_reports(*relay.reports, deps_.loop.clock().mono_ms() - relay.received_ms,
+                                       reports);
   }
-  control::merge_reports_by_observer(reports);
-  control::restrict_to_listed_addresses(probed_addresses_, reports);
+  verdicts::merge_reports_by_observer(reports);
+  verdicts::restrict_to_listed_addresses(probed_addresses_, reports);
   return reports;
 }
 
@@ -253,7 +253,7 @@ void RegionHealthMonitor::count_health_votes() {
   if (has_control_) persist_ever_reachable_regions();
   set_zone_outdated(has_control_ && hears_newer_zone(*observer_, is_leader_reachable));
   observer_->set_expected_regions(expected_, unreached_by_all_);
-  const std::vector<control::ObserverReport> observer_reports = collect_reports();
+  const std::vector<verdicts::ObserverReport> observer_reports = collect_reports();
   update_unreached_regions(observer_reports, unreached_by_all_);
   own_.count_votes(observer_reports, regions_, now_ms);
   observer_->withhold_from_neighbours(own_.refuted_regions());
@@ -269,16 +269,16 @@ void RegionHealthMonitor::count_health_votes() {
   unproven_.apply_reports(observer_reports, now_ms);
   persist_unproven_addresses();
   std::vector<wire::HealthObservation> observations;
-  for (const control::ObserverReport& observer_report : observer_reports)
+  for (const verdicts::ObserverReport& observer_report : observer_reports)
     observations.insert(observations.end(), observer_report.observations.begin(),
                         observer_report.observations.end());
   const auto& connectivity = observer_reports.front().connectivity;
   const bool do_all_edges_lack_origins =
-      std::ranges::any_of(observer_reports, &control::ObserverReport::is_edge) &&
+      std::ranges::any_of(observer_reports, &verdicts::ObserverReport::is_edge) &&
       std::ranges::all_of(observer_reports,
                           [](const auto& each) { return !each.is_edge || each.has_lost_fetches; });
   is_isolated_ = do_all_edges_lack_origins ||
-                 (std::ranges::count(observer_reports, false, &control::ObserverReport::is_edge) == 1 &&
+                 (std::ranges::count(observer_reports, false, &verdicts::ObserverReport::is_edge) == 1 &&
                   connectivity && std::ranges::max(*connectivity) == wire::Connectivity::kIsolated);
   startup_.apply_health_results(observations, verdicts, now_ms);
   publish_verdicts();

@@ -10,17 +10,17 @@
 
 #include "config/schema/dns_config.h"
 #include "control-plane/dns/neighbour_discovery.h"
-#include "control-plane/health/leader_verdict_filter.h"
-#include "control-plane/health/listed_addresses.h"
-#include "control-plane/health/local_health_verdicts.h"
-#include "control-plane/health/silent_region_fallback.h"
-#include "control-plane/health/unproven_addresses.h"
 #include "lib/base/logger.h"
 #include "lib/health/startup_health_check.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/net/loop/retried_writes.h"
 #include "lib/probe/node_health_observer.h"
 #include "lib/stats/registry.h"
+#include "lib/verdicts/leader_verdict_filter.h"
+#include "lib/verdicts/listed_addresses.h"
+#include "lib/verdicts/local_health_verdicts.h"
+#include "lib/verdicts/silent_region_fallback.h"
+#include "lib/verdicts/unproven_addresses.h"
 #include "lib/wire/name_server_report.h"
 
 namespace meridian::name_server {
@@ -83,7 +83,7 @@ class RegionHealthMonitor {
  private:
   RegionHealthMonitor(const config::DnsConfig& config, Dependencies deps);
   [[nodiscard]] Result<void> load_saved_state();
-  std::vector<control::ObserverReport> collect_reports();
+  std::vector<verdicts::ObserverReport> collect_reports();
   void count_health_votes();
   void accept_leader_verdicts();
   void set_zone_outdated(bool is_outdated);
@@ -105,17 +105,17 @@ class RegionHealthMonitor {
 
   // Region names from the fleet configuration; empty if it has no `health`.
   std::vector<std::string> regions_;
-  control::AddressesByRegion addresses_;
-  control::AddressesByRegion probed_addresses_;  // without the regions that are probed at their edges
+  verdicts::AddressesByRegion addresses_;
+  verdicts::AddressesByRegion probed_addresses_;  // without the regions that are probed at their edges
   struct Relay {
     std::optional<std::vector<wire::RelayedReport>> reports;
     std::int64_t received_ms = 0;
   };
   std::map<std::size_t, Relay> relays_;  // the last response of each control node
-  control::LeaderVerdictFilter leader_;
-  control::LocalHealthVerdicts own_;
-  control::UnprovenAddresses unproven_;
-  control::SilentRegionFallback fallback_;
+  verdicts::LeaderVerdictFilter leader_;
+  verdicts::LocalHealthVerdicts own_;
+  verdicts::UnprovenAddresses unproven_;
+  verdicts::SilentRegionFallback fallback_;
   // Regions expected to respond to this node's probes. With a control plane, these are the regions that have
   // ever responded; otherwise all regions that have addresses.
   std::set<std::string> expected_;

@@ -38,16 +38,16 @@ bool is_health_observer(const EdgeRecord& edge, const JoinedRegions& regions) {
   return !edge.draining || !regions.find(edge.region)->second;
 }
 
-HealthVoteCounter::Regions dead_regions(const RegionVerdicts& verdicts) {
-  HealthVoteCounter::Regions dead;
+verdicts::HealthVoteCounter::Regions dead_regions(const RegionVerdicts& verdicts) {
+  verdicts::HealthVoteCounter::Regions dead;
   for (const auto& [region, kept] : verdicts.verdicts_by_region()) {
     if (kept.verdict.state == wire::RegionHealthState::kDead) dead.insert(region);
   }
   return dead;
 }
 
-FaultyAddresses faulty_addresses(const RegionVerdicts& verdicts) {
-  FaultyAddresses addresses;
+verdicts::FaultyAddresses faulty_addresses(const RegionVerdicts& verdicts) {
+  verdicts::FaultyAddresses addresses;
   for (const auto& [region, kept] : verdicts.verdicts_by_region()) {
     for (const wire::AddressFault& fault : kept.verdict.faults) {
       if (fault.site.empty() && fault.state != wire::AddressFaultState::kDraining)
@@ -59,8 +59,10 @@ FaultyAddresses faulty_addresses(const RegionVerdicts& verdicts) {
 }
 
 // Returns the part of a tally that may change the region's verdict, given the verdicts on the other regions.
-VoteTally actionable_votes(VoteTally count, const std::string& region, const JoinedRegions& regions,
-                           const HealthVoteCounter::Regions& dead, const VerdictRecord* in_force) {
+verdicts::VoteTally actionable_votes(verdicts::VoteTally count, const std::string& region,
+                                     const JoinedRegions& regions,
+                                     const verdicts::HealthVoteCounter::Regions& dead,
+                                     const VerdictRecord* in_force) {
   const bool is_last = std::ranges::all_of(
       regions, [&](const auto& each) { return each.first == region || dead.contains(each.first); });
   // The clients of the last region have nowhere to go, and would be the cause of its illness.
@@ -78,11 +80,11 @@ VoteTally actionable_votes(VoteTally count, const std::string& region, const Joi
 }
 
 // A region without joined edges needs evidence that something else serves at its addresses.
-VoteTally presume_dead_without_votes(VoteTally count, const std::string& region) {
+verdicts::VoteTally presume_dead_without_votes(verdicts::VoteTally count, const std::string& region) {
   if (!count.votes.empty()) return count;
   count.is_inconclusive = false;
   count.is_conclusive = true;
-  count.clarity = VoteClarity::kFails;
+  count.clarity = verdicts::VoteClarity::kFails;
   count.state = wire::RegionHealthState::kDead;
   count.votes = {{region, count.state, "control plane: no edge has joined the region"}};
   return count;
@@ -163,16 +165,18 @@ std::vector<wire::RelayedReport> HealthController::reports_to_relay(std::string_
   std::map<std::string, int> idle_edges;
   std::vector<wire::RelayedReport> reports = received_reports();
   std::erase_if(reports, [&](const wire::RelayedReport& each) {
-    return each.observer == name_server || has_expired(each.view, static_cast<std::int64_t>(each.age_ms)) ||
+    return each.observer == name_server ||
+           verdicts::has_expired(each.view, static_cast<std::int64_t>(each.age_ms)) ||
            (each.view.regions.empty() && ++idle_edges[each.region] > kMaxIdleEdges);
   });
   return reports;
 }
 
-std::vector<ObserverReport> HealthController::collect_observer_reports() const {
-  std::vector<ObserverReport> observer_reports = nodes_ ? nodes_() : std::vector<ObserverReport>();
-  append_relayed_reports(received_reports(), 0, observer_reports);
-  merge_reports_by_observer(observer_reports);
+std::vector<verdicts::ObserverReport> HealthController::collect_observer_reports() const {
+  std::vector<verdicts::ObserverReport> observer_reports =
+      nodes_ ? nodes_() : std::vector<verdicts::ObserverReport>();
+  verdicts::append_relayed_reports(received_reports(), 0, observer_reports);
+  verdicts::merge_reports_by_observer(observer_reports);
   return observer_reports;
 }
 
@@ -194,15 +198,16 @@ std::vector<RegionHealth> HealthController::health_by_region() const {
         known->report.health_view ? known->report.health_view->reaches_origin : std::nullopt;
     if (reaches) region.reaches_origin = region.reaches_origin.value_or(false) || *reaches;
   }
-  const std::vector<ObserverReport> observer_reports = this->collect_observer_reports();
-  const HealthVoteCounter poll(observer_reports, dead_regions(verdicts()), faulty_addresses(verdicts()));
+  const std::vector<verdicts::ObserverReport> observer_reports = this->collect_observer_reports();
+  const verdicts::HealthVoteCounter poll(observer_reports, dead_regions(verdicts()),
+                                         faulty_addresses(verdicts()));
   std::vector<RegionHealth> all;
   for (auto& [name, region] : regions) {
     region.name = name;
     region.count = poll.tally_votes_on_region(name);
     region.do_probes_fail =
         std::ranges::any_of(poll.observations_of(name), &wire::HealthObservation::shows_failure,
-                            &ProbeResultWithObserver::observation);
+                            &verdicts::ProbeResultWithObserver::observation);
     region.client_ports = poll.clients().by_port(name);
     region.client_ports_by_address = poll.clients().by_address_and_port(name);
     all.push_back(std::move(region));
@@ -215,9 +220,10 @@ void HealthController::recount_health_votes() {
   const ClusterState& state = *log_.state();
   const bool may_write =
       leadership_.is_leader() && log_.is_up_to_date() && state.leader_epoch() == leadership_.epoch();
-  const std::vector<ObserverReport> observer_reports = this->collect_observer_reports();
-  const HealthVoteCounter::Regions dead = dead_regions(state.region_health_verdicts());
-  const HealthVoteCounter poll(observer_reports, dead, faulty_addresses(state.region_health_verdicts()));
+  const std::vector<verdicts::ObserverReport> observer_reports = this->collect_observer_reports();
+  const verdicts::HealthVoteCounter::Regions dead = dead_regions(state.region_health_verdicts());
+  const verdicts::HealthVoteCounter poll(observer_reports, dead,
+                                         faulty_addresses(state.region_health_verdicts()));
   const std::int64_t now_ms = loop_.clock().mono_ms();
   const JoinedRegions joined = joined_regions(state.membership());
   if (joined.empty()) without_edges_ms_ = now_ms;
@@ -235,7 +241,8 @@ void HealthController::recount_health_votes() {
   for (const auto& [region, serves] : regions) {
     const VerdictRecord* const kept = state.region_health_verdicts().find(region);
     const std::int64_t age_ms = kept == nullptr ? 0 : loop_.clock().wall_ms() - kept->since_ms;
-    VoteTally count = actionable_votes(poll.tally_votes_on_region(region), region, joined, dead, kept);
+    verdicts::VoteTally count =
+        actionable_votes(poll.tally_votes_on_region(region), region, joined, dead, kept);
     if (!joined.contains(region)) count = presume_dead_without_votes(std::move(count), region);
     count.is_of_new_region = !joined.contains(region) || (was_current && !hysteresis_.has_counted(region));
     const auto verdict = hysteresis_.verdict_if_changed(region, kept == nullptr ? nullptr : &kept->verdict,

@@ -13,11 +13,11 @@
 
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/cluster/edge_reports.h"
-#include "control-plane/health/health_hysteresis.h"
-#include "control-plane/health/health_vote_counter.h"
 #include "control-plane/leader/leader_election.h"
 #include "control-plane/leader/name_server_votes.h"
 #include "lib/health/probe_state.h"
+#include "lib/verdicts/health_hysteresis.h"
+#include "lib/verdicts/health_vote_counter.h"
 #include "lib/wire/name_server_report.h"
 
 namespace meridian::control {
@@ -32,10 +32,10 @@ struct RegionHealth {
 
   // Whether the region's edges reach an origin; nullopt if none has tried recently.
   std::optional<bool> reaches_origin;
-  VoteTally count;              // current tally of the health votes
+  verdicts::VoteTally count;    // current tally of the health votes
   bool do_probes_fail = false;  // those of any observer, whoever is at fault
-  ClientPorts client_ports;
-  std::map<std::string, ClientPorts> client_ports_by_address;
+  verdicts::ClientPorts client_ports;
+  std::map<std::string, verdicts::ClientPorts> client_ports_by_address;
 };
 
 // Tallies the regions' health votes on each other, several times a second. Only the leader appends changed
@@ -56,7 +56,7 @@ class HealthController final : private EdgeReportObserver {
   HealthController& operator=(const HealthController&) = delete;
 
   // Sets the source of probe results from observers other than edges: control nodes and name servers.
-  void set_non_edge_report_source(std::function<std::vector<ObserverReport>()> nodes) {
+  void set_non_edge_report_source(std::function<std::vector<verdicts::ObserverReport>()> nodes) {
     nodes_ = std::move(nodes);
   }
   // Records the probe results in the heartbeat of a name server that is entitled to vote.
@@ -85,7 +85,7 @@ class HealthController final : private EdgeReportObserver {
  private:
   void on_report(const std::string& edge) override;
   std::vector<wire::RelayedReport> received_reports() const;
-  std::vector<ObserverReport> collect_observer_reports() const;
+  std::vector<verdicts::ObserverReport> collect_observer_reports() const;
   void recount_health_votes();
   std::vector<std::string> regions_without_edges() const;
   void append_verdict(const wire::RegionHealthVerdict& verdict);
@@ -94,12 +94,12 @@ class HealthController final : private EdgeReportObserver {
   ClusterLog& log_;
   const LeaderElection& leadership_;
   EdgeReports& reports_;
-  std::function<std::vector<ObserverReport>()> nodes_;
+  std::function<std::vector<verdicts::ObserverReport>()> nodes_;
   std::optional<health::HealthCheckRules> rules_;
   NameServerVotes name_servers_;
   std::vector<std::string> listed_;
   std::optional<std::int64_t> without_edges_ms_;  // last time at which the whole fleet had no edge
-  HealthHysteresis hysteresis_;
+  verdicts::HealthHysteresis hysteresis_;
   std::int64_t current_ms_ = 0;        // last time that this node's log was up to date
   std::set<std::string> unconfirmed_;  // regions whose votes are inconclusive, or better than their verdicts
   std::optional<RegionVerdicts> unlogged_;  // set while the log accepts no entries

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "control-plane/health/observer_report.h"
+#include "lib/verdicts/observer_report.h"
 
 namespace meridian::control {
 namespace {
@@ -12,7 +12,7 @@ constexpr std::size_t kMaxVoteEntries = 256;
 }  // namespace
 
 bool NameServerVotes::Entry::has_expired_at(std::int64_t now_ms) const {
-  return has_expired(report.view, delay.age_ms(now_ms));
+  return verdicts::has_expired(report.view, delay.age_ms(now_ms));
 }
 
 bool NameServerVotes::store(const std::string& key, Entry entry) {

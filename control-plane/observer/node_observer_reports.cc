@@ -32,14 +32,16 @@ Result<std::unique_ptr<probe::GossipingHealthObserver>> create_node_observer(
   return probe::GossipingHealthObserver::create(std::move(options), std::move(parts));
 }
 
-std::vector<ObserverReport> collect_node_observer_reports(probe::GossipingHealthObserver& observer) {
-  std::vector<ObserverReport> reports;
+std::vector<verdicts::ObserverReport> collect_node_observer_reports(
+    probe::GossipingHealthObserver& observer) {
+  std::vector<verdicts::ObserverReport> reports;
   for (const probe::GossipingHealthObserver::NodeReport& voice : observer.collect_health_reports()) {
-    auto report = make_node_report(voice.member.name, voice.member.region, voice.view, voice.age_ms);
+    auto report =
+        verdicts::make_node_report(voice.member.name, voice.member.region, voice.view, voice.age_ms);
     if (report) reports.push_back(*std::move(report));
   }
   for (const auto& [edge, view, age_ms] : observer.collect_edge_reports()) {
-    if (auto report = make_observer_report(edge.name, edge.region, view, age_ms))
+    if (auto report = verdicts::make_observer_report(edge.name, edge.region, view, age_ms))
       reports.push_back(*std::move(report));
   }
   return reports;

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "config/schema/observe_config.h"
-#include "control-plane/health/observer_report.h"
 #include "lib/probe/node_health_observer.h"
+#include "lib/verdicts/observer_report.h"
 
 // Region probing code shared by meridian-control and meridian-dns.
 namespace meridian::control {
@@ -18,6 +18,6 @@ namespace meridian::control {
     probe::GossipingHealthObserver::Dependencies parts);
 
 // Returns this node's own probe results, followed by those of the neighbours that have reported recently.
-std::vector<ObserverReport> collect_node_observer_reports(probe::GossipingHealthObserver& observer);
+std::vector<verdicts::ObserverReport> collect_node_observer_reports(probe::GossipingHealthObserver& observer);
 
 }  // namespace meridian::control

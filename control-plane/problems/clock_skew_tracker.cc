@@ -25,7 +25,8 @@ FleetProblem make_clock_problem(const std::string& machine, std::int64_t ahead_m
   return problem;
 }
 
-// Returns the offset that most edges have, if they are at least two and it is too large. Otherwise returns 0.
+// Returns the offset that most machines have, if they are at least two and it is too large. Otherwise returns
+// 0.
 std::int64_t offset_of_majority_ms(std::vector<std::int64_t> offsets_ms) {
   if (offsets_ms.empty()) return 0;
   std::sort(offsets_ms.begin(), offsets_ms.end());
@@ -68,16 +69,23 @@ std::vector<FleetProblem> ClockSkewTracker::detect_wrong_clocks(
   }
   offsets_ = std::move(kept);
   std::vector<FleetProblem> found;
+  // A large error of the node's clock makes the edges' certificates invalid, so that only name servers
+  // report.
+  const bool has_edges = offsets_ms.size() >= 2;
+  for (const auto& [server, offset] : name_servers) {
+    if (const auto offset_ms = offset.proven_ms(); offset_ms && !has_edges) offsets_ms.push_back(*offset_ms);
+  }
+  const std::string_view majority = has_edges ? "those of most edges." : "those of most other machines.";
   const std::int64_t reference_ms = offset_of_majority_ms(offsets_ms);
   if (reference_ms != 0) {
-    found.push_back(make_clock_problem(node, -reference_ms, "those of most edges."));
+    found.push_back(make_clock_problem(node, -reference_ms, majority));
     found.back().scope = "node";
   }
   const auto add_if_wrong = [&](const std::string& machine, const ClockOffset& offset) {
     const std::int64_t ahead_ms = offset.proven_ms().value_or(reference_ms) - reference_ms;
     if (std::abs(ahead_ms) <= kMaxSkewMs) return false;
-    found.push_back(make_clock_problem(
-        machine, ahead_ms, reference_ms == 0 ? "that of the control node." : "those of most edges."));
+    found.push_back(
+        make_clock_problem(machine, ahead_ms, reference_ms == 0 ? "that of the control node." : majority));
     return true;
   };
   for (ReportingEdge& edge : edges) {

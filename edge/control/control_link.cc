@@ -253,6 +253,7 @@ ControlLinkStatus ControlLink::status() const {
   if (!stream_) return status;
   status.has_servers = true;
   status.is_up = stream_->is_open_and_caught_up();
+  status.is_node_current = stream_->is_node_current();
   status.server = stream_->current_node_url();
   status.down_reason = stream_->down_reason();
   status.seen = std::max(status.seen, stream_->highest_seq_seen());

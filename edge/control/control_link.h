@@ -27,7 +27,8 @@ namespace meridian::edge {
 // A snapshot of the control plane connection's state, for metrics and operators.
 struct ControlLinkStatus {
   bool is_up = false;
-  bool owns_journal = false;  // true if this process holds the journal lock and writes the journal
+  bool is_node_current = true;  // false if the followed node has lost its store
+  bool owns_journal = false;    // true if this process holds the journal lock and writes the journal
   bool distrusts_cache = false;
   bool has_servers = false;
   std::string server;

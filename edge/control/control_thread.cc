@@ -204,6 +204,7 @@ void ControlThread::publish_status() {
                                    std::memory_order_release);
   ControlLinkStatus status = link_->status();
   if (caught_up_ && status.is_up && !state_->is_listed_as_stopped()) return end_catching_up();
+  deps_.on_status(status);
   is_caught_up_.store(status.is_up, std::memory_order_relaxed);
   MutexLock lock(mutex_);
   status_ = std::move(status);

@@ -55,6 +55,8 @@ class ControlThread {
     UnreportedSiteTraffic::CountFunction count_sites = nullptr;
     MonitoringEndpoint* monitoring = nullptr;
     std::int64_t started_ms = 0;  // of the process, as in its reports
+    // Called at least five times a second, on the control thread once that runs.
+    std::function<void(const ControlLinkStatus&)> on_status = [](const ControlLinkStatus&) {};
   };
   // Reads the stored state and applies its purges. Call start() next.
   [[nodiscard]] static Result<std::unique_ptr<ControlThread>> create(Dependencies parts);

@@ -96,6 +96,7 @@ void EventStreamClient::apply_pending_events() {
   last_event_ms_ = loop_.now_ms();
   for (const wire::ControlStreamEvent& event : events)
     highest_seq_seen_ = std::max(highest_seq_seen_, event.seq);
+  is_node_current_ = events.back().is_current;
   // Check whether this edge is still at the log position from which it requested the stream. Events from
   // neighboring edges may have advanced it. In that case an older event from the node does not prove that the
   // log was replaced.

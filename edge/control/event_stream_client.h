@@ -57,6 +57,8 @@ class EventStreamClient {
 
   // Returns true if the stream is open and has reached this edge's log position.
   bool is_open_and_caught_up() const { return is_up_; }
+  // Returns false if the last heartbeat came from a node that cannot reach its store.
+  bool is_node_current() const { return is_node_current_; }
   // Returns the URL of the node that the edge follows, or followed last.
   std::string current_node_url() const { return servers_.url(server_); }
   std::size_t server_index() const { return server_; }
@@ -93,6 +95,7 @@ class EventStreamClient {
   // The log position from which the stream was requested; cleared when its first event arrives.
   std::optional<LogPosition> asked_from_;
   bool is_lost_ = false;  // the node's log lacks `asked_from_`
+  bool is_node_current_ = true;
   bool is_up_ = false;
   bool wants_snapshot_ = false;
   std::uint64_t tries_ = 0;  // connection attempts since the last stable stream

@@ -12,10 +12,10 @@ namespace meridian::edge {
 
 FleetAgent::FleetAgent(const config::EdgeConfig& config, bool is_upgrade, const Dependencies& deps)
     : lost_regions_(deps.lost_regions),
-      fleet_health_(deps.subscriptions.health()),
       pid_file_(config.control->data_folder + "/running", is_upgrade),
       monitoring_(deps.monitoring, config.control->data_folder, deps.logger),
       observer_(make_probe_thread_dependencies(config, deps)),
+      fallback_verdicts_(edge_name(config), observer_, deps.subscriptions.health()),
       observed_edges_(
           [this](std::vector<probe::ObservedEdge> edges) { observer_.set_edges(std::move(edges)); }),
       outside_checks_({.fleet = deps.subscriptions.health(),
@@ -93,7 +93,11 @@ Result<std::unique_ptr<FleetAgent>> FleetAgent::create_and_replay_journal(const 
        .requests = &deps.live_queries,
        .count_sites = [&series = deps.site_series] { return site_traffic_totals(series); },
        .monitoring = &agent->monitoring_,
-       .started_ms = agent->reports_.started_ms()});
+       .started_ms = agent->reports_.started_ms(),
+       .on_status =
+           [&verdicts = agent->fallback_verdicts_](const ControlLinkStatus& link) {
+             verdicts.update(link.is_up && link.is_node_current, system_clock().mono_ms());
+           }});
   if (!control) return Failure(control.error());
   agent->control_ = *std::move(control);
   // Treat the health verdicts loaded from disk as uncertain, because this region may have been declared dead
@@ -115,20 +119,6 @@ void FleetAgent::populate_status_report(wire::EdgeStatusReport& report, const Co
   if (link.is_up) lost_regions_.mark_region_health_up_to_date(system_clock().mono_ms() - link.silent_ms);
   reports_.populate_report(report);
   outside_checks_.add_results_to(report);
-  judge_self(report.edge, link.is_up);
-}
-
-// Name servers count votes without the control plane, but routers and DNS providers only ask the edge.
-void FleetAgent::judge_self(const std::string& name, bool hears_verdicts) {
-  // A control node that returns needs this long for a verdict of its own.
-  constexpr std::int64_t kHandOverMs = 30'000;
-  const std::int64_t now_ms = system_clock().mono_ms();
-  const bool has_own_fault =
-      observer_.isolation() != health::Isolation::kNone || std::ranges::min(observer_.network().is_closed);
-  if (!has_own_fault || !hears_verdicts) failing_until_ms_ = has_own_fault ? now_ms + kHandOverMs : 0;
-  const std::shared_ptr<const FleetState> fleet = fleet_health_.state();
-  const wire::EdgeRecordView* const self = fleet->find_edge(name);
-  fleet_health_.set_failing_region(now_ms < failing_until_ms_ && self != nullptr ? self->region : "");
 }
 
 void FleetAgent::set_peers(const PeerTable* peers) {
@@ -153,7 +143,9 @@ void FleetAgent::set_peers(const PeerTable* peers) {
 }
 
 void FleetAgent::configure_region_probes(const config::EdgeConfig& config) {
-  observer_.configure(make_region_probe_settings(config));
+  std::optional<probe::ObserverThread::Settings> settings = make_region_probe_settings(config);
+  if (settings) fallback_verdicts_.set_probe_interval(settings->rules.interval_ms);
+  observer_.configure(std::move(settings));
   outside_checks_.configure(make_outside_check_setup(config, edge_name(config)));
 }
 

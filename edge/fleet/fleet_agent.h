@@ -12,6 +12,7 @@
 #include "edge/fleet/fleet_subscriptions.h"
 #include "edge/fleet/pid_file.h"
 #include "edge/fleet/status_report_builder.h"
+#include "edge/health/fallback_verdicts.h"
 #include "edge/health/outside_check_thread.h"
 #include "edge/health/probed_edge_tracker.h"
 #include "edge/peers/peer_table.h"
@@ -81,14 +82,12 @@ class FleetAgent {
   probe::ObserverThread::Dependencies make_probe_thread_dependencies(const config::EdgeConfig& config,
                                                                      const Dependencies& deps);
   void populate_status_report(wire::EdgeStatusReport& report, const ControlLinkStatus& link);
-  void judge_self(const std::string& name, bool hears_verdicts);
 
   RegionOutageTracker& lost_regions_;
-  FleetHealthTracker& fleet_health_;
-  std::int64_t failing_until_ms_ = 0;  // used on the control thread
   PidFile pid_file_;
   FleetMonitoring monitoring_;
   probe::ObserverThread observer_;
+  FallbackVerdicts fallback_verdicts_;
   ProbedEdgeTracker observed_edges_;
   OutsideCheckThread outside_checks_;
   StatusReportBuilder reports_;

@@ -1,6 +1,7 @@
 #include "edge/health/fleet_health_tracker.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "edge/health/health_status.h"
@@ -44,9 +45,13 @@ bool FleetHealthTracker::is_failing_peer(std::string_view edge, std::string_view
   return rank >= health::ServiceRank::kImpaired && rank > fleet->rank_of_edge(self, site);
 }
 
-void FleetHealthTracker::set_failing_region(std::string region) {
-  if (region == failing_region_) return;
-  failing_region_ = std::move(region);
+std::vector<wire::RegionHealthVerdict> FleetHealthTracker::received_verdicts() const {
+  return verdicts_ | std::views::values | std::ranges::to<std::vector>();
+}
+
+void FleetHealthTracker::replace_verdicts(std::optional<std::vector<wire::RegionHealthVerdict>> verdicts) {
+  if (verdicts == replacement_) return;
+  replacement_ = std::move(verdicts);
   publish_fleet_state();
 }
 
@@ -97,11 +102,11 @@ void FleetHealthTracker::publish_fleet_state() {
     for (const std::string& url : edge.addresses)
       state->regions[edge.region].edge_hosts.emplace_back(host_of_url(url));
   }
-  for (const auto& [region, verdict] : verdicts_) state->regions[region].verdict = verdict;
+  const std::vector<wire::RegionHealthVerdict> in_force = replacement_.value_or(received_verdicts());
+  for (const wire::RegionHealthVerdict& verdict : in_force) state->regions[verdict.region].verdict = verdict;
   for (const std::string& region : draining_.region_names()) state->regions[region].is_drained = true;
-  state->failing_region = failing_region_;
   if (*state == *this->state()) return;
-  has_faults_ = std::ranges::any_of(verdicts_, [](const auto& each) { return !each.second.faults.empty(); });
+  has_faults_ = std::ranges::any_of(in_force, [](const auto& each) { return !each.faults.empty(); });
   {
     const MutexLock lock(mutex_);
     state_ = std::move(state);

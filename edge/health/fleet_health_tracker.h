@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,7 +19,8 @@
 
 namespace meridian::edge {
 
-// The edges, verdicts and drains of the fleet, as the control plane last reported them.
+// The edges, verdicts and drains of the fleet, as the control plane last reported them. While the edge hears
+// no leader, the verdicts are its own.
 struct FleetState {
   struct Region {
     std::vector<std::string> edge_hosts;  // the IP addresses or host names of its edges
@@ -28,8 +30,6 @@ struct FleetState {
   };
   std::map<std::string, Region, std::less<>> regions;
   std::vector<wire::EdgeRecordView> edges;  // sorted by name
-  // This edge's region, while the edge has found a fault of its own and can get no verdict on it.
-  std::string failing_region;
   bool operator==(const FleetState&) const = default;
 
   // Returns nullptr if the fleet has no such edge.
@@ -54,8 +54,9 @@ class FleetHealthTracker final : public ControlSubscriber {
   bool is_failing_peer(std::string_view edge, std::string_view self, std::string_view site) const
       EXCLUDES(mutex_);
 
-  // Sets FleetState::failing_region. Call on the control thread.
-  void set_failing_region(std::string region);
+  // Call these two on the control thread. The replacement is in force until the next one, or nullopt.
+  std::vector<wire::RegionHealthVerdict> received_verdicts() const;
+  void replace_verdicts(std::optional<std::vector<wire::RegionHealthVerdict>> verdicts);
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
   void on_delta(const wire::ControlStreamEvent& delta) override;
@@ -68,7 +69,7 @@ class FleetHealthTracker final : public ControlSubscriber {
   std::map<std::string, wire::EdgeRecordView> edges_;
   std::map<std::string, wire::RegionHealthVerdict> verdicts_;
   steering::DrainingRegions draining_;
-  std::string failing_region_;
+  std::optional<std::vector<wire::RegionHealthVerdict>> replacement_;
   std::atomic<bool> has_faults_{false};
   // Guards `state_`. Held only to copy or replace the pointer.
   mutable Mutex mutex_;

@@ -1,6 +1,7 @@
 #include "edge/health/health_status.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "lib/http/url/authority.h"
 #include "lib/http/url/url_parts.h"
@@ -79,15 +80,17 @@ health::ServiceRank rank_of_region(const config::EdgeConfig& config, const Fleet
   const auto region = fleet.regions.find(name);
   // After `health` is removed, outdated verdicts remain in the control plane's log.
   if (region == fleet.regions.end() || !config.health) return health::ServiceRank::kServing;
-  const auto by_own_probes =
-      name == fleet.failing_region ? health::ServiceRank::kFailing : health::ServiceRank::kServing;
-  if (query.are_verdicts_stale) return by_own_probes;
   std::vector<std::string> hosts = probed_hosts(config, name, region->second);
   const auto asked = std::ranges::find_first_of(query.checked_addresses, hosts);
   if (asked != query.checked_addresses.end()) hosts = {*asked};
-  return std::max(by_own_probes,
-                  health::best_rank(region->second.verdict, hosts,
-                                    query.site != nullptr ? std::string_view(query.site->name) : ""));
+  const wire::RegionHealthVerdict& verdict = region->second.verdict;
+  if (query.site != nullptr) return health::best_rank(verdict, hosts, query.site->name);
+  if (config.sites.empty() || verdict.faults.size() < config.sites.size())
+    return health::best_rank(verdict, hosts, "");
+  // An address at which every site fails serves nobody.
+  return std::ranges::min(config.sites | std::views::transform([&](const config::SiteConfig& site) {
+                            return health::best_rank(verdict, hosts, site.name);
+                          }));
 }
 
 HealthStatus health_status(const config::EdgeConfig& config, const FleetState& fleet,

@@ -38,7 +38,6 @@ struct HealthStatusQuery {
   // health checker is testing.
   std::vector<std::string> checked_addresses = {};
   bool is_stopping = false;
-  bool are_verdicts_stale = false;
 };
 // Returns the rank of the region's best address, or of the checked one if the query names one.
 health::ServiceRank rank_of_region(const config::EdgeConfig& config, const FleetState& fleet,

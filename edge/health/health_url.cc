@@ -3,23 +3,11 @@
 #include <memory>
 #include <string>
 
-#include "edge/control/control_thread.h"
 #include "edge/health/fleet_health_tracker.h"
 #include "edge/health/health_status.h"
 
 namespace meridian::edge {
 namespace {
-
-// Verdicts are ignored after this long without contact to the control plane, because a partitioned edge would
-// never learn that its region has recovered. The limit outlasts a restart or an election of the control
-// plane.
-constexpr std::int64_t kStaleVerdictMs = 60'000;
-
-bool are_verdicts_stale(const ControlThread* control) {
-  if (control == nullptr || control->is_caught_up()) return false;
-  const std::int64_t silent_ms = control->status().silent_ms;
-  return silent_ms < 0 || silent_ms > kStaleVerdictMs;
-}
 
 // Returns true if the query has scope=edge. Health checkers may add other parameters.
 bool has_edge_scope_parameter(std::string_view query) {
@@ -49,8 +37,7 @@ void respond_to_health_url(http::Exchange& exchange, const HealthEndpointInputs&
   HealthStatusQuery query{
       .is_edge_only = mark != std::string_view::npos && has_edge_scope_parameter(rest.substr(mark + 1)),
       .checked_addresses = {std::string(host_of_url(request.authority)), exchange.local_address().ip()},
-      .is_stopping = sources.is_stopping,
-      .are_verdicts_stale = are_verdicts_stale(sources.control)};
+      .is_stopping = sources.is_stopping};
   if (below.size() > 1 && !sources.config.sites.empty()) {
     query.site = sources.find_site(below.substr(1));
     if (query.site == nullptr) return send_health_answer(exchange, 404, "no site has this host");

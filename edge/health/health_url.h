@@ -12,7 +12,6 @@
 // Host.
 namespace meridian::edge {
 
-class ControlThread;
 class FleetHealthTracker;
 
 inline bool is_outside_check(const http::RequestHead& request) {
@@ -36,7 +35,6 @@ struct HealthEndpointInputs {
   // Looks up a site by host name; returns nullptr if there is none.
   std::function<const config::SiteConfig*(std::string_view host)> find_site;
   const FleetHealthTracker* fleet;  // the fleet's health state; may be nullptr
-  const ControlThread* control;     // nullptr if the edge has no control plane
   bool is_stopping;
 };
 // Answers a GET or HEAD for which is_health_url() is true.

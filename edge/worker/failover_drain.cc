@@ -67,10 +67,7 @@ bool FailoverDrain::is_failing_unobserved(const config::EdgeConfig& config, std:
 void FailoverDrain::drain_connections(const SiteTable& sites, const FleetState& fleet) {
   std::map<std::uint32_t, const config::SiteConfig*> faulty_sites;  // by WorkerConnection::site_id()
   for (const wire::AddressFault& fault : verdict_.faults) {
-    const Site* const site = sites.find_by_name(fault.site);
-    if (site == nullptr) continue;
-    faulty_sites[site->id] = &site->config;
-    if (sites.size() == 1) faulty_sites[RequestState::kNoSiteId] = &site->config;
+    if (const Site* const site = sites.find_by_name(fault.site)) faulty_sites[site->id] = &site->config;
   }
   std::map<std::pair<std::string, const config::SiteConfig*>, bool> decisions;
   for (const auto& [connection, owned] : connections_) {

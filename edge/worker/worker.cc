@@ -389,8 +389,7 @@ void Worker::answer_health_check(http::Exchange& exchange) {
     return index < SiteTable::kRegionHost ? &table->at(index).config : nullptr;
   };
   counters_.add(stats::kHealthUrlAnswers);
-  respond_to_health_url(exchange,
-                        {table->config(), find_site, fleet_health_, context_.control_thread(), is_stopping_});
+  respond_to_health_url(exchange, {table->config(), find_site, fleet_health_, is_stopping_});
 }
 
 // Observers and peers do not follow DNS, so a stopping edge must not wait for them to leave.

@@ -67,21 +67,23 @@ void write_edns(const DnsQuery& query, const DnsReply& reply, std::size_t option
   }
 }
 
-// Writes the records, rotating the order of the address records by `rotation` positions. The caller should
-// vary `rotation` between replies.
-void write_rotated(const EncodedRecordSections& answer, std::size_t rotation, Output& to) {
+// Writes `bytes` of the records, rotating the order of the address records by `rotation` positions. The
+// caller should vary `rotation` between replies.
+void write_rotated(const EncodedRecordSections& answer, std::size_t bytes, std::size_t rotation, Output& to) {
   const std::string_view records = answer.records;
   const std::size_t size = records.size() / answer.answers;
   const std::size_t first = rotation % answer.rotated_records * size, end = answer.rotated_records * size;
-  to.bytes(records.substr(first, end - first));
-  to.bytes(records.substr(0, first));
-  to.bytes(records.substr(end));
+  for (const std::string_view part :
+       {records.substr(first, end - first), records.substr(0, first), records.substr(end)}) {
+    to.bytes(part.substr(0, bytes));
+    bytes -= std::min(bytes, part.size());
+  }
 }
 
 // Writes the first `size` bytes of the records.
 void write_records(const EncodedRecordSections& answer, std::size_t size, std::size_t moved,
                    std::size_t rotation, Output& to) {
-  if (answer.rotated_records > 1) return write_rotated(answer, rotation, to);
+  if (answer.rotated_records > 1) return write_rotated(answer, size, rotation, to);
   char* records = to.at();
   to.bytes({answer.records.data(), size});
   if (moved == 0) return;
@@ -161,6 +163,13 @@ std::size_t serialize_reply(const DnsQuery& query, const DnsReply& reply, std::s
   std::size_t size = answer != nullptr ? answer->records.size() : 0;
   const bool is_whole = answer == nullptr || fixed + size <= capacity;
   if (!is_whole) size -= answer->optional_bytes;
+  std::size_t answers = answer != nullptr ? answer->answers : 0;
+  // Any of the addresses serves the client, so those that fit are better than a retry by TCP.
+  if (!is_whole && answer->rotated_records > 1 && fixed + size / answers <= capacity) {
+    const std::size_t record_bytes = size / answers;
+    answers = (capacity - fixed) / record_bytes;
+    size = answers * record_bytes;
+  }
   const bool fits = is_whole || fixed + size <= capacity;
   if (!fits) answer = nullptr;
   unsigned flags = kResponse | (read_u16(query.message.data() + 2) & kCopiedFlags) |
@@ -171,7 +180,7 @@ std::size_t serialize_reply(const DnsQuery& query, const DnsReply& reply, std::s
   out.bytes(query.message.substr(0, 2));
   out.u16(flags);
   out.u16(query.question.empty() ? 0 : 1);
-  out.u16(answer != nullptr ? answer->answers : 0);
+  out.u16(answer != nullptr ? answers : 0);
   out.u16(answer != nullptr ? answer->authority : 0);
   out.u16((answer != nullptr && is_whole ? answer->additional : 0U) + (query.has_edns ? 1U : 0U));
   out.bytes(query.question);

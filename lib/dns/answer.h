@@ -22,7 +22,8 @@ struct EncodedRecordSections {
   // longer question.
   std::vector<std::uint16_t> pointers;
   // Number of A or AAAA records at the start of `records` whose order is rotated between replies, because
-  // some clients only try the first address. Use only if all addresses have the same family.
+  // some clients only try the first address. A reply omits those that do not fit. Use only if all
+  // records are addresses of the same family.
   std::uint16_t rotated_records = 0;
   // Size of the additional section if it is optional, and 0 if it is required. A reply omits an optional
   // section if it would otherwise be truncated (RFC 2181 section 9).

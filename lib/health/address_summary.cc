@@ -73,6 +73,12 @@ AddressFamily unproven_family(const RegionProbeResults& readings) {
   return has_ipv4 ? AddressFamily::kIpv6 : AddressFamily::kIpv4;
 }
 
+std::string fault_reason(const ProbeState& probes, RegionHealthState region) {
+  const bool is_lossy = region == RegionHealthState::kUp && probes.path().state() == wire::PathState::kLossy;
+  return is_lossy && is_delay_reason(probes.failure_reason()) ? std::string(kLossReason)
+                                                              : probes.failure_reason();
+}
+
 // The results of the ports of one address.
 struct HostState {
   std::optional<RegionHealthState> state;  // best state among the ports; nullopt until a port has a result
@@ -164,8 +170,11 @@ void list_faults(const HostStates& hosts, wire::HealthObservation& to) {
                                  });
     if (has_only_errors || (is_worse && has_reference && !host.is_improving)) {
       const bool is_dead = has_only_errors || *host.state == RegionHealthState::kDead;
-      to.faults->push_back(
-          {address, "", is_dead ? AddressFaultState::kDead : AddressFaultState::kFailing, host.why});
+      const bool is_lossy = std::ranges::any_of(host.required_ports, [&](const auto* each) {
+        return fault_reason(*each->probes, to.state) == kLossReason;
+      });
+      to.faults->push_back({address, "", is_dead ? AddressFaultState::kDead : AddressFaultState::kFailing,
+                            is_lossy ? std::string(kLossReason) : host.why});
       continue;
     }
     PortGrade worst =
@@ -175,7 +184,7 @@ void list_faults(const HostStates& hosts, wire::HealthObservation& to) {
       const PortGrade grade = grade_port(*each->probes, host, to.state, has_reference || each->fails_alone);
       if (grade == PortGrade::kFails)
         to.faults->push_back(
-            {address, "", AddressFaultState::kFailing, each->probes->failure_reason(), each->port});
+            {address, "", AddressFaultState::kFailing, fault_reason(*each->probes, to.state), each->port});
       worst = std::max(worst, grade);
       has_undecided_port = has_undecided_port || grade == PortGrade::kUndecided;
     }

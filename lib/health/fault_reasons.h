@@ -17,6 +17,9 @@ inline bool is_network_reason(std::string_view why) {
   return is_no_answer_reason(why) || why.starts_with(kSlowReason);
 }
 
+// The fault of an address whose probes fail and pass in turn, in a region that is up.
+inline constexpr std::string_view kLossReason = "took too long for a part of the probes";
+
 inline constexpr std::string_view kStoppingReason = "the edge is stopping";
 inline constexpr std::string_view kUnprovenReason = "no probe has passed yet";
 inline bool is_stop_reason(std::string_view why) { return why.ends_with(kStoppingReason); }

@@ -13,7 +13,7 @@ namespace {
 
 // The vote counter distinguishes only these reasons.
 void generalize_reason(std::string& why) {
-  if (!why.empty())
+  if (!why.empty() && why != health::kLossReason)
     why = why.starts_with(health::kNoAnswerReason) ? health::kNoAnswerReason
           : why.starts_with(health::kSlowReason)   ? "took too long"
                                                    : "wrong answers";

@@ -10,7 +10,7 @@
 #include "lib/probe/probed_site_index.h"
 #include "lib/wire/verdict.h"
 
-// An edge adds its own probe results to each answer to a probe. Name servers therefore hear the edges that
+// An edge adds its own probe results to each answer to a probe. Observers therefore hear the edges that
 // they reach, also without a control plane.
 namespace meridian::probe {
 

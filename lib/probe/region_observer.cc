@@ -115,7 +115,7 @@ RegionHealthObserver::RegionProbers RegionHealthObserver::create_probers(const s
   const auto answered = [this, region, &sites = *sites](const std::string& url,
                                                         const wire::EdgeHealthHeader& condition,
                                                         const ProbeAnswer& answer) {
-    if (is_node_ && parts_.edge_views != nullptr)
+    if (parts_.edge_views != nullptr)
       parts_.edge_views->record(region, answer.view, directory_->sites(), context_.rules.interval_ms,
                                 parts_.loop.clock().mono_ms());
     return sites.on_probe_response(url, condition, answer.hosts);

@@ -28,6 +28,14 @@ constexpr auto kImpairmentRules = [] {
        "the edge refuses requests because of overload"},
       {"meridian_edge_limit_reached_total/connections", kRises, 0, "", 15, "connections",
        "the edge has reached its limit of connections", true},
+      // Probes come from other networks and have current TLS, so they can pass where all clients fail.
+      {"meridian_edge_bad_requests_total/proxy-header-missing", kOutnumbers, 15,
+       "meridian_edge_requests_total", 15, "listeners",
+       "most connections are closed for lack of a PROXY header; `proxy_protocol` must list only load "
+       "balancers"},
+      {"meridian_edge_tls_handshakes_total/failed", kOutnumbers, 15, "meridian_edge_requests_total", 15,
+       "listeners",
+       "most TLS handshakes fail; check `min_version`, the certificates and the other `tls` settings"},
       {"meridian_edge_limit_reached_total/fills", kRises, 0, "", 15, "fills",
        "the edge keeps reaching its limit of memory for fills"},
       {"meridian_edge_limit_reached_total/served_at_once", kRises, 0, "", 15, "peer requests",
@@ -107,18 +115,20 @@ bool ImpairmentDetector::holds(const ImpairmentRule& rule, const Values& values)
   if (rule.test == ImpairmentRule::Test::kBelow) return value(values, rule.series) < rule.bound;
   if (rule.test == ImpairmentRule::Test::kAbove)
     return value(values, rule.series) > rule.bound * value(values, rule.other_series, 1);
+  const auto increase = [&](std::string_view series) {
+    return value(values, series) - value(previous_, series);
+  };
+  if (rule.test == ImpairmentRule::Test::kOutnumbers)
+    return increase(rule.series) > std::max(rule.bound, increase(rule.other_series));
   if (rule.test == ImpairmentRule::Test::kShareAbove) {
     constexpr double kDecay = 0.983;  // for each interval, which makes a half-life of 10 minutes
     auto& [part, whole] = increases_[&rule];
-    part = part * kDecay + value(values, rule.series) - value(previous_, rule.series);
-    whole = whole * kDecay + value(values, rule.other_series) - value(previous_, rule.other_series);
+    part = part * kDecay + increase(rule.series);
+    whole = whole * kDecay + increase(rule.other_series);
     return part > std::max(0.1, rule.bound * whole);
   }
-  const auto rises = [&](std::string_view series) {
-    return value(values, series) > value(previous_, series);
-  };
-  return rises(rule.series) ||
-         (since_ms_.contains(&rule) && !rule.other_series.empty() && !rises(rule.other_series));
+  return increase(rule.series) > 0 ||
+         (since_ms_.contains(&rule) && !rule.other_series.empty() && increase(rule.other_series) <= 0);
 }
 
 void ImpairmentDetector::evaluate(Values values, std::int64_t now_ms) {

@@ -19,13 +19,14 @@ inline constexpr std::string_view kNoDescriptorsCause =
 // A condition on one of a program's own metrics, under which the program cannot do all of its work. Alerts
 // watch the same metrics.
 struct ImpairmentRule {
-  enum class Test : std::uint8_t { kAbove, kBelow, kRises, kShareAbove };
+  enum class Test : std::uint8_t { kAbove, kBelow, kRises, kShareAbove, kOutnumbers };
   // A metric's name, optionally followed by "/" and its label values, which are joined by ",".
   std::string_view series;
   Test test;
   double bound;
   // For kAbove, `bound` is a share of this series. For kRises, the impairment lasts until only this series
-  // rises. For kShareAbove, `bound` is a share of this counter's recent increase.
+  // rises. For kShareAbove, `bound` is a share of this counter's recent increase. For
+  // kOutnumbers, `series` rises by more than this counter in an interval, and by more than `bound`.
   std::string_view other_series;
   int min_duration_s;
   std::string_view subject;  // of the rules with one subject, only the first that holds counts

@@ -51,7 +51,8 @@ std::vector<RegionSituation> RegionSituations::collect(const ClusterState& state
       if (region.is_up && vote.state == wire::RegionHealthState::kDead && vote.state == health.count.state)
         region.doubt = vote.why;
     }
-    const AddressVoteResult addresses = health.count.addresses.value_or(AddressVoteResult());
+    const verdicts::AddressVoteResult addresses =
+        health.count.addresses.value_or(verdicts::AddressVoteResult());
     for (const wire::AddressFault& fault : addresses.faults) {
       if (region.is_up && fault.site.empty() && fault.state != wire::AddressFaultState::kDraining &&
           !region.faulty_addresses.contains(fault.address))

@@ -30,5 +30,14 @@ TEST(ClockSkewTracker, NameServersClockIsComparedWithThoseOfMostEdges) {
   EXPECT_THAT(blamed(), testing::ElementsAre(is_about("control-1"), is_about("ns2")));
 }
 
+TEST(ClockSkewTracker, WithoutEdgesTheNameServersOutvoteTheNode) {
+  ClockOffset behind;
+  for (int i = 0; i < 3; ++i) behind.record(-34'560'000'000);
+  std::vector<ReportingEdge> edges;
+  EXPECT_THAT(ClockSkewTracker().detect_wrong_clocks("control-1", edges, {{"ns1", behind}, {"ns2", behind}}),
+              testing::ElementsAre(testing::Field(
+                  &FleetProblem::cause, "The clock of control-1 is ahead of those of most other machines.")));
+}
+
 }  // namespace
 }  // namespace meridian::control

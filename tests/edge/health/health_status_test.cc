@@ -11,6 +11,7 @@ struct HealthStatusTest : testing::Test {
     edge.region = "eu";
     edge.health.emplace();
     edge.sites.emplace_back().name = "shop";
+    edge.sites.emplace_back().name = "blog";
     edge.fleet_regions = {{"eu", geo::Country::parse("DE")}, {"us", geo::Country::parse("US")}};
     edge.region_addresses["eu"] = {*SocketAddress::from_ip("192.0.2.1", 0)};
     edge.region_host_names["eu"] = {"lb.test"};
@@ -52,16 +53,28 @@ TEST_F(HealthStatusTest, OnlyClientsOfAFailingAddressAndSiteHaveFailedOver) {
   EXPECT_FALSE(has_failed_over(edge, *fleet.state(), "10.0.0.1", nullptr)) << "no region is better";
 }
 
-TEST_F(HealthStatusTest, WithoutVerdictsTheEdgesOwnFaultCountsWhileAnotherRegionMayServe) {
-  set_verdict("eu", wire::RegionHealthState::kUp);
-  fleet.set_failing_region("eu");
-  EXPECT_EQ(status(), HealthStatus::kAddressFailing);
-  EXPECT_EQ(status({.are_verdicts_stale = true}), HealthStatus::kAddressFailing);
-  EXPECT_EQ(status({.is_edge_only = true}), HealthStatus::kServing);
+TEST_F(HealthStatusTest, TheEdgesOwnVerdictsReplaceTheLeadersButNoDrain) {
   set_verdict("us", wire::RegionHealthState::kDead);
+  fleet.replace_verdicts({{{"eu", wire::RegionHealthState::kDead, {}, 0, {}}}});
+  EXPECT_EQ(status(), HealthStatus::kRegionDead);
+  EXPECT_EQ(status({.is_edge_only = true}), HealthStatus::kServing);
+  change("region-drain", R"({"region":"us","draining":true})");
   EXPECT_EQ(status(), HealthStatus::kLastResort);
-  fleet.set_failing_region("");
+  fleet.replace_verdicts(std::nullopt);
   EXPECT_EQ(status(), HealthStatus::kServing);
+}
+
+TEST_F(HealthStatusTest, AddressFailsIfEverySiteFailsThere) {
+  const auto fault = [](const char* address, const char* site) {
+    return wire::AddressFault{address, site, wire::AddressFaultState::kFailing};
+  };
+  const HealthStatusQuery query{.checked_addresses = {"192.0.2.1"}};
+  set_verdict("eu", wire::RegionHealthState::kUp, {fault("192.0.2.1", "shop"), fault("lb.test", "blog")});
+  EXPECT_EQ(status(query), HealthStatus::kServing);
+  set_verdict("eu", wire::RegionHealthState::kUp, {fault("192.0.2.1", "shop"), fault("192.0.2.1", "blog")});
+  EXPECT_EQ(status(query), HealthStatus::kSiteFailing);
+  EXPECT_TRUE(has_failed_over(edge, *fleet.state(), "192.0.2.1", nullptr));
+  EXPECT_EQ(status(), HealthStatus::kServing) << "the region has another address";
 }
 
 TEST_F(HealthStatusTest, EdgeWithdrawsOnlyAnUnsharedAddressAndOnlyIfAnotherEdgeExists) {
@@ -84,14 +97,13 @@ TEST_F(HealthStatusTest, EdgeWithdrawsOnlyAnUnsharedAddressAndOnlyIfAnotherEdgeE
   EXPECT_FALSE(can_withdraw_from_dns(edge, state));
 }
 
-TEST_F(HealthStatusTest, VerdictFailsTheCheckUnlessItIsStaleOrHealthIsOff) {
+TEST_F(HealthStatusTest, VerdictFailsTheCheckUnlessHealthIsOff) {
   EXPECT_EQ(status(), HealthStatus::kServing);
   set_verdict("eu", wire::RegionHealthState::kIll);
   EXPECT_EQ(status(), HealthStatus::kRegionIll);
   set_verdict("eu", wire::RegionHealthState::kDead);
   EXPECT_EQ(status(), HealthStatus::kRegionDead);
   EXPECT_EQ(status({.is_edge_only = true}), HealthStatus::kServing);
-  EXPECT_EQ(status({.are_verdicts_stale = true}), HealthStatus::kServing);
   edge.health.reset();
   EXPECT_EQ(status(), HealthStatus::kServing);
 }
@@ -105,10 +117,10 @@ TEST_F(HealthStatusTest, FailsOpenIfNoAllowedRegionIsHealthy) {
   EXPECT_EQ(status(), HealthStatus::kLastResort);
 }
 
-TEST_F(HealthStatusTest, DrainsCountEvenIfVerdictsAreStale) {
+TEST_F(HealthStatusTest, DrainsFailTheCheck) {
   EXPECT_EQ(status({.is_stopping = true}), HealthStatus::kEdgeDraining);
   change("region-drain", R"({"region":"eu","draining":true})");
-  EXPECT_EQ(status({.are_verdicts_stale = true}), HealthStatus::kRegionDrained);
+  EXPECT_EQ(status(), HealthStatus::kRegionDrained);
   change("edge", R"({"name":"eu-1","region":"eu","draining":true})");
   EXPECT_EQ(status({.is_edge_only = true}), HealthStatus::kEdgeDraining);
 }

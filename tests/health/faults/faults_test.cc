@@ -78,6 +78,12 @@ Schedule draw_schedule_without_hits(std::uint64_t seed) {
   return schedule;
 }
 
+Schedule draw_edge_schedule(std::uint64_t seed) {
+  Schedule schedule = draw_single_fault_schedule(seed);
+  schedule.judges_edges = true;
+  return schedule;
+}
+
 std::string describe(const ClientCost& cost) {
   const double percent = 100 / std::max(cost.requests, 1.0);
   return std::format("{:.3f} % of requests failed although an address worked, {:.3f} % left a working region",
@@ -128,6 +134,10 @@ TEST(GeneratedFaults, ClientsAreServedInAllSeededSchedules) {
 
 TEST(GeneratedFaults, OnlyTheRegionWithTheFaultIsBlamed) {
   EXPECT_EQ(search({.schedules = test::rounds(80), .draw = draw_single_fault_schedule}), 0U);
+}
+
+TEST(GeneratedFaults, EdgesWithoutALeaderYieldWhenDnsDoes) {
+  EXPECT_EQ(search({.from = 1000, .schedules = test::rounds(60), .draw = draw_edge_schedule}), 0U);
 }
 
 TEST(GeneratedFaults, ADrainedRegionIsALastResortAndIsReportedAsOne) {
@@ -237,6 +247,8 @@ int main(int argc, char** argv) {
       options.draw = meridian::faults::draw_long_schedule;
     } else if (flag == "--single") {
       options.draw = meridian::faults::draw_single_fault_schedule;
+    } else if (flag == "--edges") {
+      options.draw = meridian::faults::draw_edge_schedule;
     } else if (flag == "--drained") {
       options.draw = meridian::faults::draw_drained_schedule;
     } else if (flag == "--balancers") {
@@ -264,12 +276,12 @@ int main(int argc, char** argv) {
     } else if (numbers.contains(flag) && i + 1 < argc) {
       *numbers.at(flag) = std::strtoull(argv[++i], nullptr, 10);
     } else {
-      std::cerr
-          << "usage: faults_test [--seed N | --schedules N [--from N] [--examples N] [--until-found] "
-             "[--each] "
-             "[--hard | --doubts | --only-hits | --last-hits]] [--long | --single | --drained | --flapping | "
-             "--successive | --balancers | "
-             "--last-region | --lossy-origin | --lossy-survivor | --no-hits] [--timing N]\n";
+      std::cerr << "usage: faults_test [--seed N | --schedules N [--from N] [--examples N] [--until-found] "
+                   "[--each] "
+                   "[--hard | --doubts | --only-hits | --last-hits]] [--long | --single | --edges | "
+                   "--drained | --flapping | "
+                   "--successive | --balancers | "
+                   "--last-region | --lossy-origin | --lossy-survivor | --no-hits] [--timing N]\n";
       return 2;
     }
   }

@@ -87,6 +87,7 @@ struct Schedule {
   bool is_quiet = false;  // an edge gets one request in two seconds, too few to judge a port by
   // Three in four requests are cache hits, and clients give up on a hanging miss before the edge does.
   bool has_hits = false;
+  bool judges_edges = false;  // the edges count votes as they do without a leader; see EdgeOracle
   // If set, the address of a killed edge accepts connections, and answers with this status. 0 closes them.
   std::optional<int> balancer_status;
   std::optional<std::size_t> last_region;  // it still serves its cache, and no other region serves anything

@@ -3,6 +3,7 @@
 #include <deque>
 #include <filesystem>
 
+#include "tests/health/faults/edge_oracle.h"
 #include "tests/health/faults/programs/fleet_document.h"
 #include "tests/health/faults/programs/operator_commands.h"
 #include "tests/processes/temporary_folder.h"
@@ -93,6 +94,7 @@ class Simulation {
     for (const HostId edge : fleet_.edges) {
       if (given[edge]) environment_.cached_until_ms[edge] = now_ms + ttl_ms_;
     }
+    if (schedule_.judges_edges) edges_.check(environment_.yielding, given, now_ms);
     return are_all_at_home;
   }
 
@@ -140,6 +142,7 @@ class Simulation {
   Environment environment_{schedule_, network_, etcd_};
   Outcome outcome_;
   StatusOracle status_{graded_, outcome_};
+  EdgeOracle edges_{graded_, outcome_};
   std::map<HostId, ClientOracle> oracles_;
   std::deque<sim::Machine> machines_;
   Environment::ByHost<ProgramState> started_as_ = {};

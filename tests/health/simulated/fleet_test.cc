@@ -155,7 +155,7 @@ TEST(Fleet, ANewLeaderKnowsHowOldAVerdictIs) {
       world.change_leader();
       world.pass(10'000);
     }
-    EXPECT_EQ(world.verdict("r1").relapses, well_ms < control::HealthHysteresis::kRelapseMs ? 1U : 0U)
+    EXPECT_EQ(world.verdict("r1").relapses, well_ms < verdicts::HealthHysteresis::kRelapseMs ? 1U : 0U)
         << world.story();
   }
 }

@@ -42,7 +42,7 @@ void NodeWorld::revive(const std::string& region) {
 
 void NodeWorld::restart(std::size_t node) {
   const std::vector<wire::RegionHealthVerdict> kept = nodes_[node].verdicts.local_verdicts();
-  nodes_[node].verdicts = control::LocalHealthVerdicts();
+  nodes_[node].verdicts = verdicts::LocalHealthVerdicts();
   nodes_[node].verdicts.import_verdicts(kept, now_ms_);
   begin(nodes_[node]);
 }
@@ -89,10 +89,10 @@ void NodeWorld::deliver() {
 }
 
 void NodeWorld::count(Node& node) {
-  std::vector<control::ObserverReport> witnesses;
+  std::vector<verdicts::ObserverReport> witnesses;
   const auto add = [&](const HealthObserverCandidate& member, const wire::ObserverHealthReport& sight,
                        std::int64_t age_ms) {
-    auto witness = control::make_observer_report(member.name, member.region, sight, age_ms);
+    auto witness = verdicts::make_observer_report(member.name, member.region, sight, age_ms);
     if (!witness) return;
     witness->is_edge = false;
     witnesses.push_back(*std::move(witness));

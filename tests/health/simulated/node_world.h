@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/health/local_health_verdicts.h"
 #include "lib/health/observers.h"
+#include "lib/verdicts/local_health_verdicts.h"
 #include "tests/health/simulated/watching.h"
 #include "tests/sim/dice.h"
 
@@ -54,7 +54,7 @@ class NodeWorld {
     HealthObserverCandidate member;
     std::vector<Watching> targets;
     std::map<std::size_t, Heard> heard;
-    control::LocalHealthVerdicts verdicts;
+    verdicts::LocalHealthVerdicts verdicts;
     std::int64_t tell_ms = 0;
     bool is_dead = false;
   };

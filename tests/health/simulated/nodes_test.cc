@@ -163,14 +163,14 @@ TEST(OwnVerdicts, AreJoinedWithThoseOfTheLeader) {
   using wire::RegionHealthState;
   const wire::RegionHealthVerdict dead{"eu", RegionHealthState::kDead, {}, 0, {}},
       ill{"us", RegionHealthState::kIll, {}, 0, {}};
-  control::LocalHealthVerdicts own;
+  verdicts::LocalHealthVerdicts own;
   own.import_verdicts(std::vector{dead, ill}, 0);
   EXPECT_EQ(own.merge_with_leader_verdicts(std::vector{dead, ill}, true), (std::vector{dead, ill}));
   EXPECT_EQ(own.merge_with_leader_verdicts(std::vector{ill}, true), std::vector{ill})
       << "nobody votes, and the leader says more";
   EXPECT_EQ(own.merge_with_leader_verdicts(std::vector{ill}, false), (std::vector{dead, ill}));
   // One node reaches it again, while the leader is silent.
-  const std::vector<control::ObserverReport> witnesses = {
+  const std::vector<verdicts::ObserverReport> witnesses = {
       {"ns1", "ap", true, false, {{"eu", RegionHealthState::kUp, ""}}}};
   const std::vector<std::string> regions = {"eu", "us"};
   for (std::int64_t now_ms = 0; now_ms <= 5000; now_ms += 200) own.count_votes(witnesses, regions, now_ms);
@@ -182,7 +182,7 @@ TEST(OwnVerdicts, WhereNobodyVotesTheLeadersLastWordStays) {
   using wire::RegionHealthState;
   const wire::RegionHealthVerdict dead{"eu", RegionHealthState::kDead, {}, 0, {}},
       up{"eu", RegionHealthState::kUp, {}, 0, {}};
-  control::LocalHealthVerdicts own;
+  verdicts::LocalHealthVerdicts own;
   own.import_verdicts(std::vector{dead}, 0);
   own.apply_leader_verdicts(std::vector{dead});
   EXPECT_EQ(own.merge_with_leader_verdicts({}, false), std::vector{dead})
@@ -191,7 +191,7 @@ TEST(OwnVerdicts, WhereNobodyVotesTheLeadersLastWordStays) {
   EXPECT_EQ(own.merge_with_leader_verdicts(std::vector{up}, false), std::vector{up})
       << "the leader has found it alive since";
   EXPECT_TRUE(own.local_verdicts().empty()) << "nor is it dead at the next start";
-  const std::vector<control::ObserverReport> witnesses = {
+  const std::vector<verdicts::ObserverReport> witnesses = {
       {"ns1", "ap", true, false, {{"eu", RegionHealthState::kDead, ""}}}};
   own.count_votes(witnesses, std::vector<std::string>{"eu"}, 0);
   own.apply_leader_verdicts(std::vector{up});
@@ -204,10 +204,10 @@ TEST(OwnVerdicts, VotesThatAgreeWithTheLeaderTakeNothingBack) {
   using wire::RegionHealthState;
   const wire::RegionHealthVerdict dead{"eu", RegionHealthState::kDead, {}, 3, {}},
       up{"eu", RegionHealthState::kUp, {}, 3, {}};
-  control::LocalHealthVerdicts own;
+  verdicts::LocalHealthVerdicts own;
   own.import_verdicts(std::vector{dead}, 0);
   own.apply_leader_verdicts(std::vector{up});
-  const std::vector<control::ObserverReport> witnesses = {
+  const std::vector<verdicts::ObserverReport> witnesses = {
       {"ns1", "ap", true, false, {{"eu", RegionHealthState::kUp, ""}}}};
   for (std::int64_t now_ms = 0; now_ms <= 5000; now_ms += 200) {
     own.count_votes(witnesses, std::vector<std::string>{"eu"}, now_ms);

@@ -172,7 +172,7 @@ void PartialWorld::pass(std::int64_t ms) { world_.run_until(world_.now_us() + ms
 
 void PartialWorld::count() {
   world_.after(kCountMs * 1000, [this] { count(); });
-  std::vector<control::ObserverReport> witnesses;
+  std::vector<verdicts::ObserverReport> witnesses;
   std::vector<std::string> regions;
   for (const auto& node : nodes_) {
     const sim::Machine& machine = node->machine;

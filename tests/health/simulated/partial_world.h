@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "control-plane/dns/zone_updater.h"
-#include "control-plane/health/local_health_verdicts.h"
+#include "lib/verdicts/local_health_verdicts.h"
 #include "tests/sim/network.h"
 #include "tests/sim/world.h"
 
@@ -69,7 +69,7 @@ class PartialWorld {
   Faults faults_;
   std::vector<std::unique_ptr<Edge>> edges_;
   std::vector<std::unique_ptr<Node>> nodes_;
-  control::LocalHealthVerdicts verdicts_;
+  verdicts::LocalHealthVerdicts verdicts_;
   std::unique_ptr<name_server::ZoneUpdater> zones_;
   std::shared_ptr<const name_server::Zone> zone_;
   std::uint64_t site_requests_ = 0;

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <set>
 
-#include "control-plane/health/local_health_verdicts.h"
 #include "lib/health/startup_health_check.h"
 #include "lib/health/unreached_region_policy.h"
+#include "lib/verdicts/local_health_verdicts.h"
 #include "tests/health/simulated/watching.h"
 #include "tests/sim/dice.h"
 
@@ -69,7 +69,7 @@ class RestartingServers {
     std::vector<Watching> targets;
     UnreachedRegionReportFilter unreached;
     StartupHealthCheck startup;
-    control::LocalHealthVerdicts verdicts;
+    verdicts::LocalHealthVerdicts verdicts;
     std::vector<wire::HealthObservation> reported;
     bool is_dead = false;
   };
@@ -105,7 +105,7 @@ class RestartingServers {
     }
     self.reported = self.unreached.observations_to_report(reached, unreached, observations, now_ms_);
     observations.insert(observations.end(), self.reported.begin(), self.reported.end());
-    std::vector<control::ObserverReport> witnesses;
+    std::vector<verdicts::ObserverReport> witnesses;
     for (std::size_t i = 0; i < servers_.size(); ++i) {
       const std::string name = "ns" + std::to_string(i);
       if (!servers_[i].is_dead) witnesses.push_back({name, name, true, false, servers_[i].reported, false});

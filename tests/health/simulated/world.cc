@@ -15,7 +15,7 @@ constexpr std::int64_t kListenMs = 5000;
 
 World::World(std::uint64_t seed, const std::vector<int>& shape)
     : dice_(seed, "world"),
-      judge_(std::make_unique<control::HealthHysteresis>(rules_.interval_ms, kListenMs)) {
+      judge_(std::make_unique<verdicts::HealthHysteresis>(rules_.interval_ms, kListenMs)) {
   for (std::size_t r = 0; r < shape.size(); ++r) {
     const std::string region = "r" + std::to_string(r + 1);
     dead_[region] = false;
@@ -91,18 +91,18 @@ void World::report(std::size_t index) {
 }
 
 void World::judge() {
-  std::vector<control::ObserverReport> witnesses;
+  std::vector<verdicts::ObserverReport> witnesses;
   for (const auto& [index, heard] : heard_) {
     const HealthObserverCandidate& member = edges_[index].member;
     auto witness =
-        control::make_observer_report(member.name, member.region, heard.sight, now_ms_ - heard.at_ms);
+        verdicts::make_observer_report(member.name, member.region, heard.sight, now_ms_ - heard.at_ms);
     if (witness) witnesses.push_back(*std::move(witness));
   }
-  control::HealthVoteCounter::Regions dead;
+  verdicts::HealthVoteCounter::Regions dead;
   for (const auto& [region, verdict] : verdicts_) {
     if (verdict.state == RegionHealthState::kDead) dead.insert(region);
   }
-  const control::HealthVoteCounter poll(witnesses, std::move(dead));
+  const verdicts::HealthVoteCounter poll(witnesses, std::move(dead));
   for (const auto& [region, is_dead] : dead_) {
     const auto in_force = verdicts_.find(region);
     auto verdict = judge_->verdict_if_changed(
@@ -116,7 +116,7 @@ void World::judge() {
 }
 
 void World::change_leader() {
-  judge_ = std::make_unique<control::HealthHysteresis>(rules_.interval_ms, kListenMs);
+  judge_ = std::make_unique<verdicts::HealthHysteresis>(rules_.interval_ms, kListenMs);
 }
 
 void World::pass(std::int64_t ms) {

@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/health/health_hysteresis.h"
-#include "control-plane/health/health_vote_counter.h"
 #include "lib/health/observers.h"
 #include "lib/health/probe_state.h"
+#include "lib/verdicts/health_hysteresis.h"
+#include "lib/verdicts/health_vote_counter.h"
 #include "tests/health/simulated/watching.h"
 #include "tests/sim/dice.h"
 
@@ -89,7 +89,7 @@ class World {
   std::map<std::string, bool> dead_;
   std::vector<OnTheWay> on_the_way_;
   std::map<std::size_t, Heard> heard_;
-  std::unique_ptr<control::HealthHysteresis> judge_;
+  std::unique_ptr<verdicts::HealthHysteresis> judge_;
   std::map<std::string, wire::RegionHealthVerdict> verdicts_;
   std::map<std::string, std::int64_t> verdicts_ms_;
   struct Change {

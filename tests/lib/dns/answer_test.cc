@@ -114,6 +114,28 @@ TEST(Answer, AddressesTakeTurnsInComingFirst) {
   EXPECT_EQ(orders, "1239 2319 3129 1239 ");
 }
 
+TEST(Answer, HasTheAddressesThatFitAndGivesEachItsTurn) {
+  constexpr std::size_t kAddresses = 91;
+  AnswerBuilder builder(name("www.example.test"));
+  for (std::size_t i = 0; i < kAddresses; ++i)
+    builder.add_answer(record("www.example.test", Type::kA, "192.0.2." + std::to_string(i)));
+  EncodedRecordSections answer = builder.finish();
+  answer.rotated_records = kAddresses;
+  for (std::size_t id = 0; id < 1200; ++id) {
+    std::string asked = message_of({});
+    asked[0] = static_cast<char>(id / 256);
+    asked[1] = static_cast<char>(id % 256);
+    const std::size_t capacity = 100 + id;
+    const std::string reply = reply_to(asked, {.answer = &answer}, capacity);
+    ASSERT_FALSE(is_truncated(reply.data()));
+    ASSERT_LT(capacity - reply.size(), 16U) << "the size of a record";
+    std::size_t next = id;
+    for (const Found& found : records_of(reply))
+      ASSERT_EQ(static_cast<std::size_t>(found.data.back()), next++ % kAddresses);
+    ASSERT_EQ((next - id) * 16, reply.size() - asked.size());
+  }
+}
+
 TEST(Answer, TellsTheScopeAndTheCookieToThoseWhoAsk) {
   const std::string data("\0\x01\x18\0\x01\x02\x03", 7);
   const std::string asked = message_of({.edns = true, .options = option(8, data) + option(10, "12345678")});

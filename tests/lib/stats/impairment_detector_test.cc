@@ -33,6 +33,25 @@ TEST(ImpairmentDetector, LostLinesLastUntilLinesAreWritten) {
   EXPECT_EQ(count_after(30, 10), 0U);
 }
 
+TEST(ImpairmentDetector, FailedHandshakesCountWhileTheyOutnumberRequests) {
+  ImpairmentDetector detector;
+  double all_failed = 0, all_requests = 0;
+  std::int64_t now_ms = 0;
+  const auto is_reported = [&](int intervals, double failed, double requests) {
+    for (; intervals > 0; --intervals) {
+      detector.evaluate({{"meridian_edge_tls_handshakes_total/failed", all_failed += failed},
+                         {"meridian_edge_requests_total", all_requests += requests}},
+                        now_ms += ImpairmentDetector::kIntervalMs);
+    }
+    return !detector.impairments().empty();
+  };
+  EXPECT_FALSE(is_reported(10, 5, 0)) << "scanners at an idle edge";
+  EXPECT_FALSE(is_reported(10, 500, 5000));
+  EXPECT_FALSE(is_reported(1, 500, 0));
+  EXPECT_TRUE(is_reported(1, 30, 3));
+  EXPECT_FALSE(is_reported(1, 0, 30));
+}
+
 TEST(ImpairmentDetector, ReportsFewErrorsForHoursButNoShortOutage) {
   ImpairmentDetector detector;
   double requests = 0, errors = 0;

@@ -272,6 +272,7 @@ def start_two_regions(machines, *us_addresses):  # noqa: F811
     for name in ("fra-1", "nyc-1"):
         machines.start(name, f"meridian-edge --join {edge_token}").wait_for_error("is in force")
     machines.start("ns1", f"meridian-dns --join {dns_token}")
+    return control
 
 
 def start_clients(machines, address):  # noqa: F811
@@ -323,9 +324,25 @@ def test_edge_that_has_lost_the_fleet_and_the_origin_fails_its_health_url(machin
     start_two_regions(machines, MACHINES["nyc-1"])
     until(lambda: machines.must("control", "meridian region list").count(" up ") == 2)
     change_rules("add")
-    until(lambda: health("nyc-1") == "address is failing or draining")
+    until(lambda: health("nyc-1") == "region is dead")
     assert health("fra-1") == "ok"
     change_rules("del")
+    until(lambda: health("nyc-1") == "ok")
+
+
+@pytest.mark.long
+def test_health_url_follows_the_votes_of_other_edges_without_a_control_plane(machines):  # noqa: F811
+    def health(edge):
+        return machines.run(edge, "curl -s -m 2 http://127.0.0.1/.well-known/meridian/health").stdout.strip()
+
+    control = start_two_regions(machines, MACHINES["nyc-1"])
+    until(lambda: machines.must("control", "meridian region list").count(" up ") == 2)
+    control.stop()
+    closed = f"from {MACHINES['nyc-1']} ipproto tcp sport 80 blackhole"
+    machines.must("nyc-1", f"ip rule add {closed}")
+    until(lambda: health("nyc-1") == "region is dead")
+    assert health("fra-1") == "ok"
+    machines.must("nyc-1", f"ip rule del {closed}")
     until(lambda: health("nyc-1") == "ok")
 
 

@@ -2,6 +2,7 @@
 #include <cmath>
 
 #include "config/fleet/origin_addresses.h"
+#include "edge/health/fallback_verdicts.h"
 #include "lib/probe/observer_thread.h"
 #include "lib/probe/probe_answer.h"
 #include "tests/health/faults/programs/fleet_document.h"
@@ -36,8 +37,10 @@ class Edge final : public Program {
         edges.push_back(
             {fleet_.hosts[edge].name, fleet_.place_name(fleet_.place_of(edge)), edge_urls(fleet_, edge)});
     }
+    if (environment_.schedule.judges_edges) track_edges(edges);
     observer_.set_edges(std::move(edges));
   }
+  ~Edge() override { environment_.yielding[host_] = false; }
 
  private:
   static constexpr std::int64_t kReportIntervalMs = 1000, kReportTimeoutMs = 5000;
@@ -159,6 +162,37 @@ class Edge final : public Program {
     }
   }
 
+  void track_edges(const std::vector<probe::ObservedEdge>& edges) {
+    for (const probe::ObservedEdge& edge : edges) {
+      wire::ControlStreamEvent event;
+      event.kind = "edge";
+      wire::JsonWriter writer(event.body);
+      writer.begin_object()
+          .key("name")
+          .string(edge.name)
+          .key("region")
+          .string(edge.region)
+          .key("addresses")
+          .begin_array();
+      for (const std::string& url : edge.addresses) writer.string(url);
+      writer.end_array().end_object();
+      tracker_.on_delta(event);
+    }
+    count_votes();
+  }
+
+  void count_votes() {
+    count_soon_.arm(200);
+    verdicts_.update(false, loop_->clock().mono_ms());
+    const auto fleet = tracker_.state();
+    const health::ServiceRank own = fleet->rank_of_edge(machine_.name(), "shop");
+    const bool yields = std::ranges::any_of(fleet->edges, [&](const wire::EdgeRecordView& other) {
+      return fleet->rank_of_edge(other.name, "shop") < own;
+    });
+    if (environment_.yielding[host_] != yields) trace(yields ? "YIELDS" : "yields no more");
+    environment_.yielding[host_] = yields;
+  }
+
   void tick() {
     tick_.arm(kReportIntervalMs);
     serve_clients();
@@ -237,6 +271,9 @@ class Edge final : public Program {
              return traffic_;
            },
        .on_public_view = [this](const std::string& line) { view_ = line; }}};
+  edge::FleetHealthTracker tracker_;
+  edge::FallbackVerdicts verdicts_{machine_.name(), observer_, tracker_};
+  Timer count_soon_{*loop_, [this] { count_votes(); }};
 };
 
 }  // namespace

@@ -30,6 +30,7 @@ struct Environment {
   FaultyNetwork& network;
   sim::Etcd& etcd;
   HostSet joined = {}, drained = {};
+  HostSet yielding = {};                     // see EdgeOracle
   ByHost<std::vector<Answer>> answers = {};  // of name servers; empty while one has no zone
   ByHost<std::function<void(const wire::EdgeStatusReport&)>> report_receivers = {};  // of control nodes
   ByHost<std::int64_t> cached_until_ms = {};  // until when clients have an edge's address

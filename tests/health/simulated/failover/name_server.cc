@@ -19,7 +19,7 @@ void NameServer::start(const Edition& edition, std::span<const std::string> regi
   regions_.assign(regions.begin(), regions.end());
   observer_.watch(regions, now_ms());
   const std::vector<wire::RegionHealthVerdict> kept = own_.local_verdicts();
-  own_ = control::LocalHealthVerdicts();
+  own_ = verdicts::LocalHealthVerdicts();
   own_.import_verdicts(kept, now_ms());
   own_.import_verdicts(leaders_, now_ms());
   followed_ = nullptr;
@@ -111,10 +111,10 @@ wire::ObserverHealthReport NameServer::sight(const Troubles& troubles) const {
 }
 
 void NameServer::count(const Troubles& troubles) {
-  std::vector<control::ObserverReport> witnesses;
+  std::vector<verdicts::ObserverReport> witnesses;
   const auto add = [&](const health::HealthObserverCandidate& member, const wire::ObserverHealthReport& sight,
                        std::int64_t age_ms) {
-    auto witness = control::make_observer_report(member.name, member.region, sight, age_ms);
+    auto witness = verdicts::make_observer_report(member.name, member.region, sight, age_ms);
     if (!witness) return;
     witness->is_edge = false;
     witnesses.push_back(*std::move(witness));

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "control-plane/dns/zone_updater.h"
-#include "control-plane/health/local_health_verdicts.h"
 #include "control-plane/log/cluster_state.h"
+#include "lib/verdicts/local_health_verdicts.h"
 #include "tests/health/simulated/failover/atlas.h"
 #include "tests/health/simulated/failover/observer.h"
 #include "tests/sim/world.h"
@@ -77,7 +77,7 @@ class NameServer {
   std::vector<wire::RegionHealthVerdict> leaders_;
   std::vector<std::string> draining_;
   std::shared_ptr<const steering::SteeringMap> map_;
-  control::LocalHealthVerdicts own_;
+  verdicts::LocalHealthVerdicts own_;
   std::shared_ptr<const control::ClusterState> followed_;
   bool hears_leader_ = false;
   std::shared_ptr<const name_server::Zone> zone_;

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+namespace meridian::verdicts {
+
+// How clearly the votes on one target decide.
+enum class VoteClarity : std::uint8_t {
+  kWorks,
+  kInDoubt,
+  kHasFailed,     // only older probes show the failure, which may keep a verdict, but starts none
+  kFailsFirst,    // the clients could go to a region that is worse, and the proof of that is slower still
+  kFailsUnheard,  // the only witness may be the one that is cut off, and the proof of that is slow
+  kFailsPartly,   // one location finds loss or delay, and the evidence about its own network is statistical
+  kFailsAlone,  // one location gets no answer, and the target's observers may be about to say the same of it
+  kFails,
+};
+
+// Delays a verdict against a target on which the votes were in doubt.
+//
+// When a partition ends, observers are heard or believed again before their probes succeed. When packets are
+// lost, single counts lack a voter. So only a failure that follows clear votes counts at once. Any other must
+// last about as long as the doubt did, up to the time that new probes take.
+class DoubtDelay {
+ public:
+  // Call after each count. `settle_ms` is the time in which all observers notice the same change.
+  void record(VoteClarity votes, std::int64_t settle_ms, std::int64_t now_ms) {
+    const std::int64_t elapsed_ms = now_ms - recorded_ms_.value_or(now_ms);
+    if (votes_ == VoteClarity::kInDoubt)
+      doubt_ms_ = std::min(doubt_ms_ + elapsed_ms, settle_ms * 7 / 2);
+    else
+      doubt_ms_ = std::max<std::int64_t>(doubt_ms_ - elapsed_ms * (votes_ == VoteClarity::kWorks ? 4 : 1), 0);
+    if (doubt_ms_ == 0 && votes == VoteClarity::kWorks) was_partial_ = false;
+    if (votes == VoteClarity::kFailsAlone && votes_ <= VoteClarity::kInDoubt)
+      doubt_ms_ = std::max(doubt_ms_, settle_ms * 9 / 4);
+    const bool is_partial = votes == VoteClarity::kFailsPartly || votes == VoteClarity::kHasFailed;
+    if (is_partial && !std::exchange(was_partial_, true)) restart(settle_ms);
+    // A lossy path delivers some reports in the shorter time. In the longer one, an edge finds that it is
+    // closed.
+    const std::int64_t wait_ms = votes == VoteClarity::kFailsFirst     ? 7 * settle_ms
+                                 : votes == VoteClarity::kFailsUnheard ? 4 * settle_ms
+                                                                       : 0;
+    failing_ms_ = votes_ <= VoteClarity::kInDoubt ? 0 : failing_ms_ + elapsed_ms;
+    is_over_ = doubt_ms_ <= settle_ms * 5 / 4 && votes != VoteClarity::kHasFailed && failing_ms_ >= wait_ms;
+    recorded_ms_ = now_ms;
+    votes_ = votes;
+  }
+  // Call when observers are heard again, whose results may be old.
+  void restart(std::int64_t settle_ms) { doubt_ms_ = settle_ms * 7 / 2; }
+  bool is_over() const { return is_over_; }
+  bool has_doubt() const { return doubt_ms_ > 0 || votes_ == VoteClarity::kInDoubt; }
+
+ private:
+  VoteClarity votes_ = VoteClarity::kWorks;
+  std::optional<std::int64_t> recorded_ms_;
+  std::int64_t doubt_ms_ = 0, failing_ms_ = 0;
+  bool is_over_ = true;
+  bool was_partial_ = false;
+};
+
+}  // namespace meridian::verdicts

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "lib/wire/verdict.h"
+
+namespace meridian::verdicts {
+
+// Chooses the regions that get clients while all are dead. One that refuses connections serves nobody, but
+// one that is silent to a single location may only be cut off from it. The caller supplies monotonic time.
+class SilentRegionFallback {
+ public:
+  // Call after each count.
+  void update(const std::vector<wire::RegionHealthVerdict>& verdicts, bool are_all_dead, std::int64_t now_ms);
+  // Makes the silent regions ill, which ranks above dead. `reached` lists the regions that have ever
+  // answered.
+  void apply(const std::set<std::string>& reached, std::vector<wire::RegionHealthVerdict>& verdicts) const;
+
+ private:
+  std::optional<std::int64_t> due_ms_;
+  bool is_due_ = false;
+};
+
+}  // namespace meridian::verdicts

@@ -1,0 +1,47 @@
+#include "lib/verdicts/silent_region_fallback.h"
+
+#include <gtest/gtest.h>
+
+namespace meridian::verdicts {
+namespace {
+
+TEST(SilentRegionFallback, OnlyARegionThatMayBeAliveReplacesOneThatKeepsRefusing) {
+  using enum wire::RegionHealthState;
+  const wire::RegionHealthVote refusal{"us", kDead, "no answer: Connection refused"};
+  const wire::RegionHealthVote timeout{"us", kDead, "no answer: did not accept the connection in time"};
+  for (unsigned flags = 0; flags < 64; ++flags) {
+    const auto has = [flags](unsigned bit) { return (flags >> bit & 1) != 0; };
+    const bool lasts = has(0), us_refuses = has(1), eu_is_silent = has(2), has_one_witness = has(3);
+    const bool was_reached = has(4), is_uninterrupted = has(5);
+    std::vector<wire::RegionHealthVerdict> verdicts = {
+        {"eu", kDead, {}, 0, std::vector(has_one_witness ? 1 : 2, eu_is_silent ? timeout : refusal)},
+        {"us", kDead, {}, 0, {us_refuses ? refusal : timeout}}};
+    SilentRegionFallback fallback;
+    for (std::int64_t now_ms = 0; now_ms < (lasts ? 15'000 : 8000); now_ms += 200) {
+      const bool are_all_dead = is_uninterrupted || now_ms != 6000;
+      fallback.update(are_all_dead ? verdicts : decltype(verdicts)(), are_all_dead, now_ms);
+    }
+    fallback.apply({was_reached ? "eu" : "ap"}, verdicts);
+    EXPECT_EQ(verdicts[0].state, flags == 63 ? kIll : kDead) << flags;
+    EXPECT_EQ(verdicts[1].state, kDead) << flags;
+  }
+}
+
+TEST(SilentRegionFallback, ClientsThatHaveLeftARefusingRegionAreNotSentBack) {
+  using enum wire::RegionHealthState;
+  const wire::RegionHealthVerdict silent{
+      "eu", kDead, {}, 0, {{"us", kDead, "no answer: did not connect in time"}}};
+  const wire::RegionHealthVerdict refusing{
+      "us", kDead, {}, 0, {{"us", kDead, "no answer: Connection refused"}}};
+  for (const bool has_refused_first : {false, true}) {
+    std::vector verdicts = {silent, refusing};
+    SilentRegionFallback fallback;
+    fallback.update({has_refused_first ? refusing : silent}, false, 0);
+    fallback.update(verdicts, true, 200);
+    fallback.apply({"eu", "us"}, verdicts);
+    EXPECT_EQ(verdicts[0].state, has_refused_first ? kIll : kDead);
+  }
+}
+
+}  // namespace
+}  // namespace meridian::verdicts
