@@ -454,9 +454,9 @@ geo:
 #   #   hold: 90s
 # The control plane that this edge follows. See operate/control-plane.md.
 # control:
-#   # The nodes of the control plane, each as `http://host:7400` or `https://host:7400`. List all of
-#   # them: the edge follows one node and reports to every node. Empty: a PURGE request takes effect
-#   # at this edge only.
+#   # The nodes of the control plane, each as `http://host:7400` or `https://host:7400`. The edge
+#   # follows one node and reports to every node, including those in the nodes' key `nodes`. Empty:
+#   # a PURGE request takes effect at this edge only.
 #   # servers: ["https://control-1.example.test:7400"]
 #   # Folder where the edge stores what the control plane has sent. With it the edge can start, and
 #   # purges stay in force, while no node can be reached. No other edge may use the folder.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "lib/base/bounded_file.h"
 #include "lib/base/logger.h"
 #include "lib/base/private_file.h"
 
@@ -21,12 +22,24 @@ AdminTokenBootstrap::AdminTokenBootstrap(EventLoop& loop, ClusterLog& log, Leade
 
 AdminTokenBootstrap::~AdminTokenBootstrap() { log_.remove_observer(*this); }
 
+// The file may hold the only copy of a token that the restore of a lost log makes valid again.
+Result<void> AdminTokenBootstrap::write_token_file() const {
+  const std::string earlier = read_first_line(token_file_).value_or("");
+  if (!earlier.empty() && earlier != new_token_.text) {
+    if (Result<void> kept = write_private_file(token_file_ + ".old", earlier + "\n"); !kept) return kept;
+    process_logger().warning(
+        "the log has no administrator, although this node has made one before. If the log was lost, stop the "
+        "nodes and restore it; the earlier token is in " +
+        token_file_ + ".old");
+  }
+  return write_private_file(token_file_, new_token_.text + "\n");
+}
+
 void AdminTokenBootstrap::create_token_if_needed() {
   const bool is_due = leadership_.is_leader() && log_.state()->leader_epoch() == leadership_.epoch() &&
                       !log_.state()->has_admin_token() && !running_ && !retry_.is_armed();
   if (!is_due) return;
-  const Result<void> written =
-      is_chosen_ ? Result<void>() : write_private_file(token_file_, new_token_.text + "\n");
+  const Result<void> written = is_chosen_ ? Result<void>() : write_token_file();
   if (!written) return schedule_retry(written.error().context);
   running_ = true;
   LogCommand command;

@@ -29,6 +29,7 @@ class AdminTokenBootstrap final : private LogObserver {
   }
   void on_state_reloaded(const std::shared_ptr<const ClusterState>&) override { create_token_if_needed(); }
   void create_token_if_needed();
+  [[nodiscard]] Result<void> write_token_file() const;
   void schedule_retry(const std::string& why);
 
   ClusterLog& log_;

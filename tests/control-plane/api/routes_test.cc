@@ -49,7 +49,7 @@ TEST(Routes, AnEdgeMayDoWhatItsWorkNeedsAndNothingElse) {
   for (const Route& route : all_routes()) {
     if (route.access.edges) allowed.insert(std::string(route.path));
   }
-  EXPECT_EQ(allowed, (std::set<std::string>{"/v1/stream", "/v1/purges", "/v1/scrapes/{id}",
+  EXPECT_EQ(allowed, (std::set<std::string>{"/v1/stream", "/v1/nodes", "/v1/purges", "/v1/scrapes/{id}",
                                             "/v1/edges/self/report", "/v1/edges/self/certificate",
                                             "/v1/edges/self/certificates", "/v1/edges/self/addresses",
                                             "/v1/edges/self/stopped", "/v1/edges/self/answers/{id}",

@@ -7,11 +7,11 @@
 namespace meridian::verdicts {
 namespace {
 
-using enum wire::RegionHealthState;
-
 // An edge in eu, which hears one in us. tests/health/faults/ checks the counts with generated faults.
 class EdgeVerdictsTest : public testing::Test {
  protected:
+  using enum wire::RegionHealthState;
+
   void set_vote_on_eu(wire::RegionHealthState state) {
     evidence_.reports = {{"eu-1", "eu", true, false, {{"us", kUp, ""}}},
                          {"us-1", "us", true, false, {{"eu", state, state == kUp ? "" : "wrong answers"}}}};

@@ -87,3 +87,12 @@ def test_machines_and_logins_follow_the_nodes_until_none_of_the_first_is_left(st
     assert fleet.apply({"request_headers": {"Authorization": {"secret": "origin"}}}).returncode == 0, fleet.printed[-1]
     assert fleet.credential() == "Bearer new"
     until(lambda: name_server_states() == ["up"])
+
+
+def test_node_on_an_empty_store_keeps_the_token_of_the_lost_log(start, tmp_path, app):  # noqa: F811
+    fleet = SecretFleet(start, tmp_path, app)
+    fleet.nodes[0].stop()
+    for file in (tmp_path / "node-0").glob("log.db*"):
+        file.unlink()
+    fleet.start_node().wait_for_error("If the log was lost")
+    assert (tmp_path / "node-0/admin.token.old").read_text().strip() == fleet.token
