@@ -14,6 +14,7 @@
 #include "control-plane/startup_check.h"
 #include "control-plane/store/etcd_store.h"
 #include "control-plane/store/log_restore.h"
+#include "control-plane/store/moved_log.h"
 #include "control-plane/store/sqlite_store.h"
 #include "lib/base/logger.h"
 #include "lib/base/state_folder.h"
@@ -118,6 +119,7 @@ Result<void> ControlNodeProcess::open_log_store() {
   const std::string path = sqlite_log_path(config_);
   Result<std::unique_ptr<SqliteLogFile>> file = SqliteLogFile::open(path);
   if (!file) return Failure(file.error());
+  if (auto usable = refuse_moved_log(path, (*file)->head().value_or(LogHead())); !usable) return usable;
   if ((*file)->has_replaced_another_log()) begin_era_after_restore(**file);
   auto store = std::make_unique<SqliteStore>(*loop_, *std::move(file), path);
   copier_ = store.get();

@@ -356,9 +356,20 @@ std::vector<wire::RegionHealthVerdict> RegionHealthMonitor::verdicts_from_votes(
   return own_.merge_with_leader_verdicts(leader_.accepted(), deps_.is_leader_reachable());
 }
 
+health::ServiceRank RegionHealthMonitor::best_rank(const wire::RegionHealthVerdict& verdict) const {
+  std::span<const std::string> listed;
+  if (const auto found = addresses_.find(verdict.region); found != addresses_.end()) listed = found->second;
+  return health::best_rank(verdict, listed, {});
+}
+
 std::vector<wire::RegionHealthVerdict> RegionHealthMonitor::effective_health_verdicts() const {
   std::vector<wire::RegionHealthVerdict> verdicts = verdicts_from_votes();
-  fallback_.apply(expected_, verdicts);
+  const auto fails = [&](const std::string& region) {
+    const auto found = std::ranges::find(verdicts, region, &wire::RegionHealthVerdict::region);
+    return found != verdicts.end() && best_rank(*found) >= health::ServiceRank::kFailing;
+  };
+  fallback_.apply(expected_, verdicts,
+                  count_living_regions(verdicts) > 0 && std::ranges::all_of(regions_, fails));
   unproven_.add_faults(verdicts);
   if (is_isolated_) return verdicts;
   for (const std::string& region : startup_.excluded_regions()) {
@@ -371,9 +382,7 @@ std::vector<wire::RegionHealthVerdict> RegionHealthMonitor::effective_health_ver
 std::vector<std::string> RegionHealthMonitor::regions_treated_as_dead() const {
   std::vector<std::string> regions;
   for (const wire::RegionHealthVerdict& each : effective_health_verdicts()) {
-    std::span<const std::string> listed;
-    if (const auto found = addresses_.find(each.region); found != addresses_.end()) listed = found->second;
-    if (health::best_rank(each, listed, {}) >= health::ServiceRank::kImpaired) regions.push_back(each.region);
+    if (best_rank(each) >= health::ServiceRank::kImpaired) regions.push_back(each.region);
   }
   return regions;
 }

@@ -11,6 +11,7 @@
 #include "config/schema/dns_config.h"
 #include "control-plane/dns/neighbour_discovery.h"
 #include "lib/base/logger.h"
+#include "lib/health/service_rank.h"
 #include "lib/health/startup_health_check.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/net/loop/retried_writes.h"
@@ -91,6 +92,7 @@ class RegionHealthMonitor {
   void persist_unproven_addresses();
   std::size_t count_living_regions(const std::vector<wire::RegionHealthVerdict>& verdicts) const;
   bool does_leader_know_more() const;
+  health::ServiceRank best_rank(const wire::RegionHealthVerdict& verdict) const;
   bool should_defer_to_leader() const;
   std::vector<wire::RegionHealthVerdict> verdicts_from_votes() const;
   void publish_verdicts();

@@ -23,7 +23,7 @@ class UnreachedNodeDetector {
     FleetProblem problem = make_fleet_problem(wire::ProblemKind::kProgramImpaired, "control nodes",
                                               "Edges report to only some of the control nodes.");
     problem.detail =
-        "One of the " + std::to_string(nodes_) +
+        "At least one of the " + std::to_string(nodes_) +
         " `nodes` is down or unreachable, or its certificate lacks the listed name. Edges of older "
         "releases need every node in `control.servers`.";
     for (const ReportingEdge& edge : edges) {

@@ -6,14 +6,22 @@
 namespace meridian::health {
 
 void IngressMonitor::record(const ClientTraffic& totals) {
+  // A path that drops large packets lets clients connect, but not ask. A sample comes up to two seconds late.
+  constexpr int kMaxSampleDelaySeconds = 2;
+  const bool has_request = totals.requests > std::exchange(requests_, totals.requests);
+  seconds_without_request_ =
+      has_request ? 0 : std::min(seconds_without_request_ + 1, kMaxSampleDelaySeconds + 1);
+  const bool do_clients_ask = seconds_without_request_ <= kMaxSampleDelaySeconds;
   for (std::size_t family = 0; family < families_.size(); ++family)
-    families_[family].record(totals.connections(family), totals.is_probed_by_edges[family]);
-  both_.record(totals.connections(0) + totals.connections(1), std::ranges::max(totals.is_probed_by_edges));
+    families_[family].record(totals.connections(family), do_clients_ask, totals.is_probed_by_edges[family]);
+  both_.record(totals.connections(0) + totals.connections(1), do_clients_ask,
+               std::ranges::max(totals.is_probed_by_edges));
 }
 
-void IngressMonitor::Ingress::record(std::uint64_t total_connections, bool is_probed) {
+void IngressMonitor::Ingress::record(std::uint64_t total_connections, bool do_clients_ask, bool is_probed) {
   constexpr double kUsualPauseChance = 0.01, kFailureChance = 0.001;
-  const bool has_client = total_connections > std::exchange(connections_, total_connections);
+  const bool has_client =
+      total_connections > std::exchange(connections_, total_connections) && do_clients_ask;
   arrivals_.record(has_client ? SparseArrivals::Second::kServed : SparseArrivals::Second::kIdle);
   pause_seconds_ = has_client ? 0 : std::min(pause_seconds_ + 1, SparseArrivals::kMaxHistorySeconds);
   if (is_probed) {

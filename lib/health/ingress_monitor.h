@@ -22,7 +22,7 @@ class IngressMonitor {
  private:
   class Ingress {
    public:
-    void record(std::uint64_t total_connections, bool is_probed);
+    void record(std::uint64_t total_connections, bool do_clients_ask, bool is_probed);
     bool is_closed() const { return state_ == State::kClosed; }
 
    private:
@@ -38,6 +38,8 @@ class IngressMonitor {
 
   wire::ByFamily<Ingress> families_;
   Ingress both_;  // has more clients, so that a shorter pause is significant
+  std::uint64_t requests_ = 0;
+  int seconds_without_request_ = 0;
 };
 
 }  // namespace meridian::health

@@ -17,6 +17,7 @@ void EdgeVerdicts::count_votes(const Evidence& evidence, std::int64_t now_ms) {
   own_.import_verdicts(leader_.update([](const auto&) { return false; }), now_ms);
   own_.set_probe_interval(evidence.probe_interval_ms);
   own_.count_votes(evidence.reports, std::vector(regions.begin(), regions.end()), now_ms);
+  fallback_.update(own_.local_verdicts(), false, now_ms);
   if (evidence.hears_leader)
     own_.apply_leader_verdicts(evidence.leaders);
   else
@@ -48,7 +49,12 @@ std::optional<std::vector<wire::RegionHealthVerdict>> EdgeVerdicts::update(const
   const bool is_deaf = std::ranges::all_of(evidence.reports.front().observations, [](const auto& each) {
     return each.state != wire::RegionHealthState::kUp;
   });
-  if (evidence.has_own_fault && is_deaf) own->state = wire::RegionHealthState::kDead;
+  if (!evidence.has_own_fault || !is_deaf) return in_force;
+  std::set<std::string> probed;
+  for (const wire::HealthObservation& seen : evidence.reports.front().observations)
+    probed.insert(seen.region);
+  own->state = wire::RegionHealthState::kDead;
+  fallback_.apply(probed, in_force, true);
   return in_force;
 }
 

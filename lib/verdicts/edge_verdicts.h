@@ -7,6 +7,7 @@
 
 #include "lib/verdicts/leader_verdict_filter.h"
 #include "lib/verdicts/local_health_verdicts.h"
+#include "lib/verdicts/silent_region_fallback.h"
 
 namespace meridian::verdicts {
 
@@ -37,6 +38,7 @@ class EdgeVerdicts {
 
   LeaderVerdictFilter leader_;
   LocalHealthVerdicts own_;
+  SilentRegionFallback fallback_;
   std::optional<std::int64_t> heard_ms_;
   std::int64_t deciding_until_ms_ = INT64_MIN;
 };

@@ -1,6 +1,8 @@
 #include "lib/verdicts/silent_region_fallback.h"
 
 #include <algorithm>
+#include <ranges>
+#include <utility>
 
 #include "lib/health/fault_reasons.h"
 #include "lib/verdicts/restart_allowance.h"
@@ -13,10 +15,29 @@ bool is_dead_by_refusal(const wire::RegionHealthVerdict& verdict) {
          std::ranges::any_of(verdict.votes, health::is_refusal_reason, &wire::RegionHealthVote::why);
 }
 
+bool is_silent_to_one_location(const wire::RegionHealthVerdict& verdict) {
+  return verdict.state == wire::RegionHealthState::kDead && verdict.votes.size() == 1 &&
+         !is_dead_by_refusal(verdict);
+}
+
 }  // namespace
+
+// Regions seldom die together, so those that fell silent together are more likely behind a partition.
+bool SilentRegionFallback::is_partitioned() const {
+  constexpr std::int64_t kTogetherMs = 10'000;
+  auto times_ms = silent_since_ms_ | std::views::values | std::ranges::to<std::vector>();
+  std::ranges::sort(times_ms);
+  return std::ranges::adjacent_find(times_ms, [](auto a, auto b) { return b - a <= kTogetherMs; }) !=
+         times_ms.end();
+}
 
 void SilentRegionFallback::update(const std::vector<wire::RegionHealthVerdict>& verdicts, bool are_all_dead,
                                   std::int64_t now_ms) {
+  std::map<std::string, std::int64_t> before = std::exchange(silent_since_ms_, {});
+  for (const wire::RegionHealthVerdict& verdict : verdicts) {
+    if (is_silent_to_one_location(verdict))
+      silent_since_ms_[verdict.region] = before.try_emplace(verdict.region, now_ms).first->second;
+  }
   // During a restart, clients would cache a worse address for longer than the outage lasts. That is no reason
   // to send back clients that have left the refusing region already.
   if (!are_all_dead)
@@ -27,11 +48,12 @@ void SilentRegionFallback::update(const std::vector<wire::RegionHealthVerdict>& 
 }
 
 void SilentRegionFallback::apply(const std::set<std::string>& reached,
-                                 std::vector<wire::RegionHealthVerdict>& verdicts) const {
-  if (!is_due_ || std::ranges::none_of(verdicts, is_dead_by_refusal)) return;
+                                 std::vector<wire::RegionHealthVerdict>& verdicts, bool do_all_fail) const {
+  if (!(is_due_ && std::ranges::any_of(verdicts, is_dead_by_refusal)) && !(do_all_fail && is_partitioned()))
+    return;
   for (wire::RegionHealthVerdict& verdict : verdicts) {
-    if (verdict.votes.size() == 1 && !is_dead_by_refusal(verdict) && reached.contains(verdict.region))
-      verdict.state = std::min(verdict.state, wire::RegionHealthState::kIll);
+    if (is_silent_to_one_location(verdict) && reached.contains(verdict.region))
+      verdict.state = wire::RegionHealthState::kIll;
   }
 }
 

@@ -121,7 +121,13 @@ void PurgeReceiptRoutes::handle(RouteId, const ApiRequest& request) {
         "Too many clients follow receipts on this node. Ask another node, or leave out follow=true."));
   std::string text;
   wire::JsonWriter writer(text);
-  writer.begin_object().key("seq").number(*seq).key("edges").begin_array();
+  writer.begin_object()
+      .key("seq")
+      .number(*seq)
+      .key("era")
+      .number(log_.state()->era())
+      .key("edges")
+      .begin_array();
   ReceiptTotals sum;
   std::vector<std::string_view> stopped;
   for (const auto& [name, edge] : log_.state()->membership().edges()) {

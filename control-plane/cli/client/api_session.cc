@@ -324,9 +324,13 @@ void add_listed_nodes_to_login(ApiSession& session, const std::string& path) {
   const Result<wire::Json> description = session.request_json("GET", "/v1/nodes");
   Result<SavedLogin> login = read_login(path);
   if (!description || !login || login->servers != session.server_urls()) return;
-  for (const std::string& url : parse_node_description(description->to_text()).nodes) {
-    if (!std::ranges::contains(login->servers, url) && login->servers.size() < kMaxLoginServers)
-      login->servers.push_back(url);
+  // A silent node at the start of the list would delay every command.
+  login->servers = {session.current_server_url()};
+  for (const auto& urls : {parse_node_description(description->to_text()).nodes, session.server_urls()}) {
+    for (const std::string& url : urls) {
+      if (!std::ranges::contains(login->servers, url) && login->servers.size() < kMaxLoginServers)
+        login->servers.push_back(url);
+    }
   }
   if (login->servers != session.server_urls()) static_cast<void>(write_login(path, *login));
 }

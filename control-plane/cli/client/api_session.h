@@ -32,6 +32,7 @@ class ApiSession {
   [[nodiscard]] static Result<std::unique_ptr<ApiSession>> open_socket(const std::string& path);
   // The URLs of the login; empty for an edge's socket.
   const std::vector<std::string>& server_urls() const { return server_urls_; }
+  const std::string& current_server_url() const { return server_urls_[node_]; }
   bool is_local() const { return !nodes_.front()->server().socket_path.empty(); }
 
   // Sends one request and returns the response's JSON. For an API error, the message is the problem's
@@ -93,7 +94,7 @@ class ApiSession {
 };
 
 // Adds the nodes that the session's node lists to the user's own login at `path`, so that commands outlast
-// the loss of the nodes that were named at the login. Ignores failures.
+// the loss of the nodes that were named at the login. Puts the session's node first. Ignores failures.
 void add_listed_nodes_to_login(ApiSession& session, const std::string& path);
 
 }  // namespace meridian::cli

@@ -7,6 +7,7 @@
 #include "control-plane/cli/commands.h"
 #include "control-plane/cli/output/output.h"
 #include "control-plane/store/etcd_store.h"
+#include "control-plane/store/moved_log.h"
 #include "control-plane/store/sqlite_store.h"
 
 // Copies a log between stores: the base snapshot, the entries and the epoch, which fences off earlier
@@ -39,7 +40,8 @@ class StoreMigrator {
         "' does not name a store; allowed: sqlite:FILE, or etcd:http://host:2379,...[/prefix/]");
   }
 
-  Result<std::uint64_t> move(LogStore& from, LogStore& to) {
+  // Returns the head of the source.
+  Result<LogHead> move(LogStore& from, LogStore& to) {
     const auto head =
         wait<Result<LogHead>>([&](auto done) { from.read_log_head(ReadConsistency::kLatest, done); });
     if (!head) return Failure(head.error());
@@ -60,7 +62,7 @@ class StoreMigrator {
       if (!copied) return Failure(copied.error());
       *at = *copied;
     }
-    return at->seq;
+    return *head;
   }
 
  private:
@@ -152,10 +154,15 @@ Result<void> migrate_store(const CliOptions& options) {
   if (!from) return Failure(from.error());
   auto to = mover.open(options.to, true);
   if (!to) return Failure(to.error());
-  const Result<std::uint64_t> last = mover.move(**from, **to);
+  const Result<LogHead> last = mover.move(**from, **to);
   if (!last) return Failure(last.error());
   std::printf("copied the log to %s, up to entry %llu\n", (*to)->description().c_str(),
-              static_cast<unsigned long long>(*last));
+              static_cast<unsigned long long>(last->seq));
+  if (!options.from.starts_with("sqlite:") || !options.to.starts_with("etcd:")) return {};
+  const auto marked = control::mark_log_as_moved(options.from.substr(7), *last, (*to)->description());
+  if (!marked)
+    std::fprintf(stderr, "meridian: warning: start no node on the old log: %s\n",
+                 marked.error().context.c_str());
   return {};
 }
 

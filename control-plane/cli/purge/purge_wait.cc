@@ -155,6 +155,9 @@ Result<wire::Json> wait_for_purge_receipt(ApiSession& session, const CliOptions&
     }
     session.sleep_ms(kPollIntervalMs);
     Result<wire::Json> next = session.request_json("GET", target);
+    if (next && latest && next->find("era") != nullptr && latest->find("era") != nullptr &&
+        json_member_number(*next, "era") != json_member_number(*latest, "era"))
+      return make_user_error("the log has been replaced since, and may have lost the purge; repeat it");
     // Keep the previous receipt if this poll failed.
     if (next || !latest) latest = std::move(next);
   }

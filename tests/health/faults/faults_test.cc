@@ -173,6 +173,10 @@ TEST(GeneratedFaults, ClientsKeepTheLastRegionWhileOthersRefuseOrTimeOut) {
   EXPECT_EQ(search({.schedules = test::rounds(30), .draw = draw_last_region_schedule}), 0U);
 }
 
+TEST(GeneratedFaults, ClientsLeaveAFailingRegionForThoseBehindAPartition) {
+  EXPECT_EQ(search({.schedules = test::rounds(15), .draw = draw_partition_schedule}), 0U);
+}
+
 TEST(GeneratedFaults, ClientsDoNotMoveToALossyRegionWithTheOrigin) {
   EXPECT_EQ(search({.from = 60, .schedules = test::rounds(70), .draw = draw_lossy_origin_schedule}), 0U);
 }
@@ -257,6 +261,8 @@ int main(int argc, char** argv) {
       options.draw = meridian::faults::draw_flapping_schedule;
     } else if (flag == "--successive") {
       options.draw = meridian::faults::draw_successive_schedule;
+    } else if (flag == "--partition") {
+      options.draw = meridian::faults::draw_partition_schedule;
     } else if (flag == "--last-region") {
       options.draw = meridian::faults::draw_last_region_schedule;
     } else if (flag == "--lossy-origin") {
@@ -276,12 +282,13 @@ int main(int argc, char** argv) {
     } else if (numbers.contains(flag) && i + 1 < argc) {
       *numbers.at(flag) = std::strtoull(argv[++i], nullptr, 10);
     } else {
-      std::cerr << "usage: faults_test [--seed N | --schedules N [--from N] [--examples N] [--until-found] "
-                   "[--each] "
-                   "[--hard | --doubts | --only-hits | --last-hits]] [--long | --single | --edges | "
-                   "--drained | --flapping | "
-                   "--successive | --balancers | "
-                   "--last-region | --lossy-origin | --lossy-survivor | --no-hits] [--timing N]\n";
+      std::cerr
+          << "usage: faults_test [--seed N | --schedules N [--from N] [--examples N] [--until-found] "
+             "[--each] "
+             "[--hard | --doubts | --only-hits | --last-hits]] [--long | --single | --edges | "
+             "--drained | --flapping | "
+             "--successive | --balancers | "
+             "--partition | --last-region | --lossy-origin | --lossy-survivor | --no-hits] [--timing N]\n";
       return 2;
     }
   }

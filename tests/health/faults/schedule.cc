@@ -266,6 +266,31 @@ Schedule draw_last_region_schedule(std::uint64_t seed) {
   return schedule;
 }
 
+Schedule draw_partition_schedule(std::uint64_t seed) {
+  sim::Dice dice(seed, "partition");
+  Schedule schedule;
+  const Topology& fleet = schedule.fleet;
+  while (fleet.regions < 3 || fleet.place_of(fleet.origin) < fleet.regions ||
+         fleet.place_of(fleet.name_servers.front()) >= fleet.regions)
+    schedule.fleet = draw_topology(dice);
+  const std::size_t region = fleet.place_of(fleet.name_servers.front());
+  const auto cut = [&](std::int64_t at_ms, HostSet towards, const std::string& text) {
+    NetworkFault& fault = schedule.network_faults.emplace_back();
+    static_cast<Fault&>(fault) = {at_ms, kNeverMs, fleet.hosts_in(region), fleet.place_name(region) + text};
+    fault.towards = towards & ~fault.where;
+    fault.effect.loss = 1;
+  };
+  const HostSet origins = fleet.hosts_with(Role::kOrigin);
+  const std::int64_t at_ms = Schedule::kWarmMs + draw_time_ms(dice, 20'000, 35'000);
+  cut(Schedule::kWarmMs, ~(origins | fleet.hosts_with(Role::kClients)), " cut off from the fleet");
+  cut(at_ms, origins, " towards=origins");
+  schedule.has_hits = dice.percent(50);
+  schedule.judges_edges = true;
+  schedule.must_leave = {region, at_ms + kFailoverMs};
+  schedule.end_ms = at_ms + 2 * kFailoverMs;
+  return schedule;
+}
+
 Schedule draw_lossy_origin_schedule(std::uint64_t seed) {
   sim::Dice dice(seed, "lossy origin");
   Schedule schedule;

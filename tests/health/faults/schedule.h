@@ -93,6 +93,8 @@ struct Schedule {
   std::optional<std::size_t> last_region;  // it still serves its cache, and no other region serves anything
   // From this time, `last_region` must have all clients. If it is set, its own may be elsewhere until then.
   std::optional<std::int64_t> takeover_ms;
+  // A region, and the time from which it must be in no answer.
+  std::optional<std::pair<std::size_t, std::int64_t>> must_leave;
   std::optional<std::size_t> culprit;  // if set, the only fault is in this region, and no other may be blamed
   std::optional<std::size_t> drained;  // an operator drains this region at kWarmMs, in one step
 
@@ -123,6 +125,8 @@ Schedule draw_flapping_schedule(std::uint64_t seed);
 Schedule draw_successive_schedule(std::uint64_t seed);
 // Draws three to five regions. The one with the origin is cut off, and all others but one lose their edges.
 Schedule draw_last_region_schedule(std::uint64_t seed);
+// Cuts a region with a name server off from two or more others, and later from the origin too.
+Schedule draw_partition_schedule(std::uint64_t seed);
 // Draws two regions. The one with the origin loses so many packets that only the other's cache serves well.
 Schedule draw_lossy_origin_schedule(std::uint64_t seed);
 // Draws two regions. One loses some packets. The other, which has no origin, is later cut off or killed.

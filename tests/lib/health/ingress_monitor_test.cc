@@ -22,12 +22,15 @@ class RandomClients {
       if (clients_per_second > 0)
         totals_.new_connections[{443, 0}].sampled +=
             std::poisson_distribution<unsigned>(clients_per_second)(dice_);
+      if (do_requests_arrive) totals_.requests = totals_.connections(0) + totals_.connections(1);
       monitor_.record(totals_);
       if (!closed_at && is_closed()) closed_at = second;
     }
     return closed_at;
   }
   bool is_closed(std::size_t family = 0) const { return monitor_.is_closed()[family]; }
+
+  bool do_requests_arrive = true;
 
  private:
   std::mt19937 dice_;
@@ -50,6 +53,14 @@ TEST(IngressMonitor, AnEdgeIsClosedFromSoonAfterAllArrivalsEndUntilTheNextOne) {
     edge.run(1, seed % 4 < 2 ? 100 : 0, seed % 4 >= 2);
     EXPECT_FALSE(edge.is_closed()) << seed;
   }
+}
+
+TEST(IngressMonitor, ConnectionsWithoutRequestsAreNoArrivals) {
+  RandomClients edge(1);
+  edge.run(600, 10, true);
+  edge.do_requests_arrive = false;
+  EXPECT_LE(edge.run(60, 10, false).value_or(60), 8);
+  EXPECT_TRUE(edge.is_closed());
 }
 
 TEST(IngressMonitor, PausesDuringAnotherRegionsLongOutageProveNothing) {

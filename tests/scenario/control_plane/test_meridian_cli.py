@@ -246,6 +246,18 @@ def test_a_purge_that_nobody_tells_of_is_in_the_log(meridian, logged_in):
     assert purged.returncode == 4 and "the purge is in the log" in purged.stderr, purged
 
 
+def test_the_receipt_of_a_replaced_log_proves_nothing(meridian, logged_in):
+    class Replaced(Forgetful):
+        receipts = [b'{"seq":7,"era":2,"edges":[],"complete":true}', b'{"seq":7,"era":1,"edges":[],"complete":false}']
+
+        def do_GET(self):
+            self.say(200, self.receipts.pop() if self.path == "/v1/purges/7" else b"{}")
+
+    logged_in(Replaced)
+    purged = meridian("purge", "--tag", "a", "--wait")
+    assert purged.returncode == 4 and "may have lost the purge" in purged.stderr, purged
+
+
 def test_a_lost_answer_comes_with_the_key_to_ask_again_with(meridian, logged_in, tmp_path):
     logged_in(Silent)
     document = tmp_path / "fleet.yaml"
@@ -291,6 +303,8 @@ def test_a_log_moves_to_etcd_and_back(control, etcd, meridian, tmp_path):
     assert moved.returncode == 0, moved.stderr
     twice = meridian("store", "migrate", "--from", f"sqlite:{database}", "--to", place)
     assert twice.returncode == 1 and "not empty" in twice.stderr
+    stale = subprocess.run([binary("meridian-control"), "--listen", "127.0.0.1:0", "--data", node.data], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+    assert stale.returncode != 0 and "log.db was moved to" in stale.stderr, stale.stderr
     there = control("node-2", config=f'etcd: {{ endpoints: ["{cluster.clients[0]}"], prefix: /moved/ }}\n')
     there.until_ready()
     after = there.ask("GET", f"/v1/state?at={before['seq']}", token=admin)[1]

@@ -77,6 +77,7 @@ def test_machines_and_logins_follow_the_nodes_until_none_of_the_first_is_left(st
         restart_node(number, [1, 2])
     until(lambda: nodes_in_use("edge") == nodes_in_use("dns") == urls[1:])
     fleet.run("status")
+    assert json.loads((tmp_path / "login.json").read_text())["server"] == urls[1]
 
     for process in (running.pop(1), fleet.edge.process, name_server):
         process.stop()
