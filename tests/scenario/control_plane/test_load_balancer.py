@@ -1,0 +1,42 @@
+"""The edges of a region behind HAProxy, which polls their health URL and repeats no connection."""
+
+import json
+import shutil
+import sys
+
+import pytest
+from conftest import until
+from test_join import MACHINES, machines  # noqa: F401 - fixture
+
+HAPROXY = shutil.which("haproxy") or "/usr/sbin/haproxy"
+
+
+@pytest.mark.long
+def test_stopping_edge_serves_until_the_balancer_has_dropped_it(machines):  # noqa: F811
+    def wait_for_responses(count):
+        until(lambda enough=len(clients.stderr) + count: len(clients.stderr) >= enough)
+
+    balancer = MACHINES["ns1"]
+    control = machines.start("control", "meridian-control init --config control.yaml")
+    token = control.wait_for(r"meridian-edge --join (\S+)")[1]
+    (machines.folder / "fleet.yaml").write_text(json.dumps({
+        "regions": [{"name": "eu", "country": "DE", "addresses": [balancer]}],
+        "sites": [{"name": "shop", "hosts": ["shop.test"], "origins": [{"url": f"http://{MACHINES['world']}:3000"}]}]}))
+    machines.must("control", "meridian config apply fleet.yaml --yes")
+    machines.start("world", f"{sys.executable} -m http.server --bind {MACHINES['world']} --directory world 3000")
+    edges = {name: machines.start(name, f"meridian-edge --join {token}") for name in ("fra-1", "fra-2")}
+    for edge in edges.values():
+        edge.wait_for_error("is in force")
+    (machines.folder / "haproxy.cfg").write_text("\n".join([
+        "defaults", " mode tcp", " retries 0", " timeout connect 30s", " timeout client 30s", " timeout server 30s",
+        "listen edges", " bind :80", " option httpchk GET /.well-known/meridian/health?scope=edge",
+        *(f" server {name} {MACHINES[name]}:80 check" for name in edges), ""]))
+    machines.start("ns1", f"{HAPROXY} -db -f haproxy.cfg")
+    until(lambda: machines.run("world", f"curl -sf -H Host:shop.test http://{balancer}/").returncode == 0)
+    clients = machines.start("world", "curl -s --rate 10/s --http1.0 -H Host:shop.test -o /dev/null -w %{stderr}%{http_code}\\n "
+                                      f"http://{balancer}/?[1-900]")
+    wait_for_responses(60)
+    assert edges["fra-1"].stop() == 0
+    wait_for_responses(20)
+    clients.stop()
+    assert {line.strip() for line in clients.stderr} == {"200"}
