@@ -6,6 +6,7 @@
 #include "lib/http/url/authority.h"
 #include "lib/http/url/url_parts.h"
 #include "lib/steering/map.h"
+#include "lib/wire/stopped_edge_label.h"
 
 namespace meridian::edge {
 namespace {
@@ -32,6 +33,13 @@ std::vector<std::string> probed_hosts(const config::EdgeConfig& config, const st
 bool can_take_clients(const config::EdgeConfig& config, const wire::EdgeRecordView& other) {
   return other.name != (config.peers ? config.peers->self : config.name) && other.has_joined &&
          !other.is_draining;
+}
+
+// Returns true if `other` can take the clients of an address that it shares with `self`.
+bool is_running_sibling(const config::EdgeConfig& config, const wire::EdgeRecordView& self,
+                        const wire::EdgeRecordView& other) {
+  return other.region == self.region && can_take_clients(config, other) &&
+         !std::ranges::contains(other.labels | std::views::keys, wire::kStoppedEdgeLabel);
 }
 
 bool is_region_drained(const FleetState& fleet, const std::string& name) {
@@ -97,7 +105,11 @@ HealthStatus health_status(const config::EdgeConfig& config, const FleetState& f
                            const HealthStatusQuery& query) {
   if (config.sites.empty()) return HealthStatus::kNoSites;
   const wire::EdgeRecordView* const self = fleet.find_edge(config.peers ? config.peers->self : config.name);
-  if (query.is_stopping || (self != nullptr && self->is_draining)) return HealthStatus::kEdgeDraining;
+  // The clients of a balancer's last edge leave by DNS, and need that edge until they have.
+  const bool is_last_target =
+      query.is_edge_only && self != nullptr && query.is_stopping && !has_other_edge_in_region(config, fleet);
+  if ((query.is_stopping && !is_last_target) || (self != nullptr && self->is_draining))
+    return HealthStatus::kEdgeDraining;
   if (query.is_edge_only) return HealthStatus::kServing;
   const auto own = config.fleet_regions.find(config.region);
   const geo::Country own_country = own == config.fleet_regions.end() ? geo::Country() : own->second;
@@ -152,8 +164,7 @@ bool has_own_dns_address(const config::EdgeConfig& config, const FleetState& fle
   std::erase_if(own, [&](const std::string& host) { return !has_host(*self, host); });
   return std::ranges::none_of(fleet.edges, [&](const wire::EdgeRecordView& other) {
     const auto is_shared = [&](const std::string& host) { return has_host(other, host); };
-    return other.region == self->region && can_take_clients(config, other) &&
-           (own.empty() || std::ranges::any_of(own, is_shared));
+    return is_running_sibling(config, *self, other) && (own.empty() || std::ranges::any_of(own, is_shared));
   });
 }
 
@@ -165,7 +176,7 @@ bool can_withdraw_from_dns(const config::EdgeConfig& config, const FleetState& f
 bool has_other_edge_in_region(const config::EdgeConfig& config, const FleetState& fleet) {
   const wire::EdgeRecordView* const self = fleet.find_edge(config.peers ? config.peers->self : config.name);
   return self != nullptr && std::ranges::any_of(fleet.edges, [&](const wire::EdgeRecordView& other) {
-           return other.region == self->region && can_take_clients(config, other);
+           return is_running_sibling(config, *self, other);
          });
 }
 

@@ -60,7 +60,7 @@ bool has_own_dns_address(const config::EdgeConfig& config, const FleetState& fle
 // Returns true if that holds, and some other edge could take its clients. Verdicts do not count, because
 // in a rolling restart they still name the edge that has just returned.
 bool can_withdraw_from_dns(const config::EdgeConfig& config, const FleetState& fleet);
-// Returns true if this edge's region has another edge that is not draining.
+// Returns true if this edge's region has another edge that is neither draining nor stopped.
 bool has_other_edge_in_region(const config::EdgeConfig& config, const FleetState& fleet);
 // Returns true if another edge serves by the verdicts, so that name servers can do without this one.
 bool has_serving_successor(const config::EdgeConfig& config, const FleetState& fleet);

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "lib/wire/stopped_edge_label.h"
+
 namespace meridian::edge {
 namespace {
 
@@ -75,6 +77,22 @@ TEST_F(HealthStatusTest, AddressFailsIfEverySiteFailsThere) {
   EXPECT_EQ(status(query), HealthStatus::kSiteFailing);
   EXPECT_TRUE(has_failed_over(edge, *fleet.state(), "192.0.2.1", nullptr));
   EXPECT_EQ(status(), HealthStatus::kServing) << "the region has another address";
+}
+
+TEST_F(HealthStatusTest, TheLastRunningEdgeBehindABalancerLeavesByDnsAndPassesTheCheckMeanwhile) {
+  const auto set_edge = [&](const std::string& name, const std::string& labels) {
+    change("edge", R"({"name":")" + name + R"(","region":")" + name.substr(0, 2) +
+                       R"(","serials":["1"],"labels":{)" + labels + "}}");
+  };
+  for (const char* const name : {"eu-1", "eu-2", "us-1"}) set_edge(name, "");
+  set_verdict("eu", wire::RegionHealthState::kUp);
+  const HealthStatusQuery of_balancer{.is_edge_only = true, .is_stopping = true};
+  EXPECT_EQ(status(of_balancer), HealthStatus::kEdgeDraining);
+  EXPECT_FALSE(can_withdraw_from_dns(edge, *fleet.state()));
+  set_edge("eu-2", "\"" + std::string(wire::kStoppedEdgeLabel) + R"(":"1")");
+  EXPECT_EQ(status(of_balancer), HealthStatus::kServing);
+  EXPECT_EQ(status({.is_stopping = true}), HealthStatus::kEdgeDraining);
+  EXPECT_TRUE(can_withdraw_from_dns(edge, *fleet.state()));
 }
 
 TEST_F(HealthStatusTest, EdgeWithdrawsOnlyAnUnsharedAddressAndOnlyIfAnotherEdgeExists) {
