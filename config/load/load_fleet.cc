@@ -96,8 +96,6 @@ void check_stand_ins(const FleetConfig& config, Diagnostics& problems) {
     if (!is_other)
       problems.add_invalid_value(path, quote_for_error_message(region.stand_in),
                                  "the name of another region in `regions`");
-    if (!config.health)
-      problems.add_error(path, "needs `health`, by which the fleet knows that a region is dead");
     if (region.addresses.empty())
       problems.add_error(path, "needs `addresses`, which the other region announces");
   }

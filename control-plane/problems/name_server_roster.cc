@@ -119,6 +119,7 @@ void NameServerRoster::set_declared(std::vector<DeclaredNameServer> declared, st
             std::find(declared.begin(), declared.end(), declared_[index]) == declared.end());
   });
   declared_ = std::move(declared);
+  declared_ms_ = now_ms;
 }
 
 NameServerRoster::Process* NameServerRoster::touch_process(const std::string& key, const std::string& peer_ip,
@@ -294,6 +295,9 @@ std::vector<NameServerStatus> NameServerRoster::evaluate(std::vector<FleetProble
   for (std::size_t i = 0; all_dead && i < servers.size() && (i < declared_.size() || declared_.empty()); ++i)
     mark_name_server_dead(servers[i], *all_dead);
   if (all_dead) all_dead->remedy = describe_running_processes({}, now_ms);
+  constexpr std::int64_t kFirstHeartbeatMs = 60'000;
+  const bool is_overdue =
+      now_ms - declared_ms_ >= kFirstHeartbeatMs && count_name_servers(servers, NameServerState::kUp) > 0;
   for (NameServerStatus& server : servers) {
     const auto checked = std::find_if(problems.begin(), problems.end(), [&](const FleetProblem& each) {
       return each.is(wire::ProblemKind::kNameServerDead) &&
@@ -309,6 +313,14 @@ std::vector<NameServerStatus> NameServerRoster::evaluate(std::vector<FleetProble
                                             "The name server " + server.name + " has stopped reporting."));
       problems.back().detail = "If it still answers clients, it misses new configurations and drains.";
       problems.back().began_ms = server.since_ms;
+    } else if (server.state == NameServerState::kUnknown && is_overdue) {
+      FleetProblem& problem = problems.emplace_back(make_fleet_problem(
+          wire::ProblemKind::kProgramImpaired, server.name,
+          "The name server " + server.name + " has never reported to this node, unlike the others."));
+      problem.severity = wire::ProblemSeverity::kNotice;
+      problem.detail =
+          "Unless it reads a local fleet file, it may miss configurations and drains; check its "
+          "`control.servers`.";
     }
   }
   const std::size_t dead = count_name_servers(servers, NameServerState::kDead);

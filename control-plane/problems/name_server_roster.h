@@ -98,6 +98,7 @@ class NameServerRoster {
 
   const std::int64_t silence_ms_;
   std::vector<DeclaredNameServer> declared_;
+  std::int64_t declared_ms_ = 0;
   std::map<std::string, Process> processes_;
   std::map<std::string, std::int64_t> restored_at_ms_;  // by region
 };

@@ -55,6 +55,23 @@ void erase_failed_over_urls(const FleetState& fleet, const std::string& region,
   if (known != fleet.regions.end() && !std::ranges::all_of(urls, has_failed)) std::erase_if(urls, has_failed);
 }
 
+// An edge whose own address of only one family is dead would find that family dead everywhere.
+void erase_urls_of_lost_family(const FleetState& fleet, const wire::EdgeRecordView& self,
+                               std::vector<std::string>& urls) {
+  const auto own = fleet.regions.find(self.region);
+  if (own == fleet.regions.end()) return;
+  wire::ByFamily<bool> is_dead = {};
+  bool has_living = false;
+  for (const std::string& url : self.addresses) {
+    const std::string_view host = host_of_url(url);
+    const health::ServiceRank rank = health::rank_address({}, own->second.verdict.faults, host, {});
+    (rank == health::ServiceRank::kDead ? is_dead[wire::family_index(host)] : has_living) = true;
+  }
+  if (has_living && is_dead[0] != is_dead[1])
+    std::erase_if(urls,
+                  [&](const std::string& url) { return is_dead[wire::family_index(host_of_url(url))]; });
+}
+
 // Returns the hosts that `self` checks in the region, if `checkers` share the work.
 std::vector<std::size_t> share_of_hosts(const OutsideCheckSetup& setup,
                                         const std::vector<std::uint64_t>& hashes, const std::string& region,
@@ -170,6 +187,8 @@ CheckAssignment assign_outside_checks(const OutsideCheckSetup& setup, const Flee
       continue;
     }
     if (setup.has_verdicts) erase_failed_over_urls(fleet, region, urls);
+    if (setup.has_verdicts) erase_urls_of_lost_family(fleet, *self, urls);
+    if (urls.empty()) continue;
     const auto own = std::stable_partition(urls.begin(), urls.end(), [&](const std::string& url) {
       return std::find(self->addresses.begin(), self->addresses.end(), url) == self->addresses.end();
     });

@@ -43,6 +43,7 @@ void ClientEvidence::record(const ClientTraffic& totals, bool is_incident) {
                             (failed_fetch_seconds_ > 0 || totals.origin_failures > last.origin_failures);
   failed_fetch_seconds_ = fetches_fail ? std::min(failed_fetch_seconds_ + 1, kOldFailureSeconds) : 0;
   if (!is_incident || !fetches_fail) is_fetch_failure_new_ = failed_fetch_seconds_ < kOldFailureSeconds;
+  was_failure_relayed_ = fetches_fail && (was_failure_relayed_ || relayed_seconds_left_ > 0);
   if (is_incident != is_incident_) {
     is_incident_ = is_incident;
     // The first probe fails a few seconds after the fault.

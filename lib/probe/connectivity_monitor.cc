@@ -333,6 +333,7 @@ std::optional<std::string> ConnectivityMonitor::infer_location(const Regions& re
 
 wire::ByFamily<Connectivity> ConnectivityMonitor::rate_by_origins(const Regions& regions) const {
   const std::vector<const OriginReachabilityCheck::Origin*> origins = origins_.references();
+  if (clients_.were_origins_down()) return {Connectivity::kUnknown, Connectivity::kUnknown};
   if (clients_.have_fetches_failed() ||
       (!parts_.client_traffic && shares_isolation(regions, network_.location)))
     return {Connectivity::kIsolated, Connectivity::kIsolated};

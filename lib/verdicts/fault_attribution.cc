@@ -145,8 +145,15 @@ bool FaultAttribution::is_blind(const ObserverReport& observer, ProbeScope scope
   };
   if (observer.observations.size() < 2 || std::ranges::any_of(observer.observations, works)) return false;
   const bool is_alone = reports_.observers_by_region().size() == 1;
+  // The other regions were lost before, so only the origins can show whether the observer has failed too.
+  const bool is_new_failure =
+      reported_connectivity(observer, scope) == Connectivity::kGood &&
+      std::ranges::all_of(observer.observations, [&](const wire::HealthObservation& seen) {
+        return seen.region == observer.region || dead_.contains(seen.region);
+      });
   return std::ranges::any_of(observer.observations, [&](const wire::HealthObservation& seen) {
-    const bool has_own_cause = has_exited(seen.region) || refuses_while_others_time_out(observer, seen);
+    const bool has_own_cause =
+        has_exited(seen.region) || refuses_while_others_time_out(observer, seen) || is_new_failure;
     return (seen.region == observer.region && is_alone && !has_own_cause) ||
            std::ranges::any_of(reports_.observations_of(seen.region), [&](const auto& each) {
              return works(*each.observation) && !(observer.is_edge && each.is_inside());

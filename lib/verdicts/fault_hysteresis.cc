@@ -55,7 +55,8 @@ std::vector<wire::AddressFault> FaultHysteresis::update_faults(
       return each.address == fault.address && each.site == fault.site && each.state >= fault.state &&
              (each.port == 0 || each.port == fault.port);
     });
-    const bool is_undecided = !count || count->is_undecided(fault.address);
+    const bool is_undecided = !count || count->is_undecided(fault.address) ||
+                              (!fault.site.empty() && count->unprobed.contains(fault.address));
     // A wider fault hides that of a site, and may still have to wait.
     const bool is_superseded =
         count && std::ranges::any_of(count->faults, [&](const wire::AddressFault& each) {

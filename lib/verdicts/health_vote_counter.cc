@@ -364,6 +364,8 @@ void HealthVoteCounter::tally_votes_on_addresses(std::string_view region, VoteTa
     if (!outcome.decision || outcome.keeps_verdict ||
         (severity == 0 && outcome.is_from_inside && !count.is_from_inside))
       undecided.insert(address);
+    if (outcome.is_refuted && site.empty() && std::ranges::all_of(outcome.votes, &Ballot::is_failure))
+      count.addresses->unprobed.insert(address);
     VoteClarity& clarity = count.addresses->clarity[{site, address}];
     clarity = std::max(clarity, outcome.clarity);
     if (!outcome.decision || severity == 0) continue;

@@ -26,6 +26,8 @@ struct AddressVoteResult {
   std::map<SiteAndAddress, VoteClarity> clarity = {};  // of those that some observer does not find working
   bool is_intermittent = false;  // true if probes of a faulty address pass and fail in turn
   std::optional<std::set<std::string>> only_decided = {};  // if set, all other addresses are undecided
+  // Only clients vouch for these addresses, which says nothing about any one site.
+  std::set<std::string> unprobed = {};
 
   bool is_undecided(const std::string& address) const {
     return only_decided ? !only_decided->contains(address) : std::ranges::binary_search(undecided, address);

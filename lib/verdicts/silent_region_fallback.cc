@@ -10,14 +10,17 @@
 namespace meridian::verdicts {
 namespace {
 
-bool is_dead_by_refusal(const wire::RegionHealthVerdict& verdict) {
+// A partition explains neither a refusal, nor a failure that shows inside the region.
+bool is_certainly_dead(const wire::RegionHealthVerdict& verdict) {
   return verdict.state == wire::RegionHealthState::kDead &&
-         std::ranges::any_of(verdict.votes, health::is_refusal_reason, &wire::RegionHealthVote::why);
+         std::ranges::any_of(verdict.votes, [&](const wire::RegionHealthVote& vote) {
+           return health::is_refusal_reason(vote.why) || vote.region == verdict.region;
+         });
 }
 
 bool is_silent_to_one_location(const wire::RegionHealthVerdict& verdict) {
   return verdict.state == wire::RegionHealthState::kDead && verdict.votes.size() == 1 &&
-         !is_dead_by_refusal(verdict);
+         !is_certainly_dead(verdict);
 }
 
 }  // namespace
@@ -41,7 +44,7 @@ void SilentRegionFallback::update(const std::vector<wire::RegionHealthVerdict>& 
   // During a restart, clients would cache a worse address for longer than the outage lasts. That is no reason
   // to send back clients that have left the refusing region already.
   if (!are_all_dead)
-    due_ms_ = std::ranges::any_of(verdicts, is_dead_by_refusal) ? std::optional(now_ms) : std::nullopt;
+    due_ms_ = std::ranges::any_of(verdicts, is_certainly_dead) ? std::optional(now_ms) : std::nullopt;
   else if (!due_ms_)
     due_ms_ = now_ms + RestartAllowance::kMaxOutageMs;
   is_due_ = are_all_dead && now_ms >= *due_ms_;
@@ -49,7 +52,7 @@ void SilentRegionFallback::update(const std::vector<wire::RegionHealthVerdict>& 
 
 void SilentRegionFallback::apply(const std::set<std::string>& reached,
                                  std::vector<wire::RegionHealthVerdict>& verdicts, bool do_all_fail) const {
-  if (!(is_due_ && std::ranges::any_of(verdicts, is_dead_by_refusal)) && !(do_all_fail && is_partitioned()))
+  if (!(is_due_ && std::ranges::any_of(verdicts, is_certainly_dead)) && !(do_all_fail && is_partitioned()))
     return;
   for (wire::RegionHealthVerdict& verdict : verdicts) {
     if (is_silent_to_one_location(verdict) && reached.contains(verdict.region))

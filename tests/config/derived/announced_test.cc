@@ -86,11 +86,12 @@ TEST(StandIn, OnlyItsRegionGetsTheAddresses) {
   }
 }
 
+TEST(StandIn, TheControlPlaneMayAddHealth) { EXPECT_EQ(fleet_problem("health: {}", ""), ""); }
+
 TEST(StandIn, AMistakeIsRefused) {
   EXPECT_THAT(fleet_problem("stand_in: eu", "stand_in: ue"),
               HasSubstr("regions[1].stand_in: found \"ue\", allowed: the name of another region"));
   EXPECT_THAT(fleet_problem("stand_in: eu", "stand_in: us"), HasSubstr("the name of another region"));
-  EXPECT_THAT(fleet_problem("health: {}", ""), HasSubstr("needs `health`"));
   EXPECT_THAT(fleet_problem("addresses: [198.51.100.1], ", ""), HasSubstr("needs `addresses`"));
 }
 

@@ -188,6 +188,17 @@ TEST_F(CheckAssignmentTest, AnAddressThatFailsForAllSitesIsSkippedWhileItsRegion
   EXPECT_EQ(urls_with({{"us-1", "shop", wire::AddressFaultState::kFailing}}).size(), 2U);
 }
 
+TEST_F(CheckAssignmentTest, AnEdgeThatHasLostIpv6ChecksOnlyIpv4) {
+  setup.has_verdicts = true;
+  add_edge("eu", 1);
+  add_edge("us", 1);
+  fleet.edges[0].addresses = {"https://10.0.0.1", "https://[fd00::1]"};
+  fleet.edges[1].addresses = {"https://10.0.1.1", "https://[fd01::1]"};
+  EXPECT_EQ(share_of("eu-1").shares.at(0).target.urls.size(), 2U);
+  fleet.regions["eu"].verdict.faults = {{"fd00::1", "", wire::AddressFaultState::kDead}};
+  EXPECT_THAT(share_of("eu-1").shares.at(0).target.urls, testing::ElementsAre("https://10.0.1.1"));
+}
+
 TEST_F(CheckAssignmentTest, DrainedAndUnstartedRegionsAreNotChecked) {
   for (const char* region : {"ap", "eu", "sa", "us", "za"}) add_edge(region, 1);
   fleet.regions["ap"].is_drained = true;

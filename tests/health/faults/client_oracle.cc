@@ -71,6 +71,7 @@ void ClientOracle::update(std::int64_t now_ms) {
 void ClientOracle::check(const Answer& answer, std::int64_t now_ms) {
   if (!is_reachable_) return;
   if (answer.edges.none()) return check_empty_answer(answer, now_ms);
+  check_departure(answer, now_ms);
   for (const std::uint16_t port : fleet_.ports) count_request(answer, port);
   for (const HostId edge : fleet_.edges) {
     for (const std::uint16_t port : fleet_.ports) check_failover(answer, edge, port, now_ms);
@@ -199,6 +200,12 @@ void ClientOracle::check_loss_of_hits(const Answer& answer, std::int64_t now_ms)
       is_lost = is_lost || (answer.edges[edge] && is_closed);
   }
   if (has_hits_at_home && is_lost) add_violation("moved-from-hits-to-nothing", answer, now_ms);
+}
+
+void ClientOracle::check_departure(const Answer& answer, std::int64_t now_ms) {
+  if (const auto left = schedule_.must_leave;
+      left && now_ms >= left->second && (answer.edges & edges_of_region_[left->first]).any())
+    add_violation("kept-the-failing-region", answer, now_ms);
 }
 
 void ClientOracle::add_violation(const std::string& kind, const Answer& answer, std::int64_t now_ms) {

@@ -74,6 +74,7 @@ class ClientOracle {
   void check_empty_answer(const Answer& answer, std::int64_t now_ms);
   void check_omissions(const Answer& answer, std::int64_t now_ms);
   void check_loss_of_hits(const Answer& answer, std::int64_t now_ms);
+  void check_departure(const Answer& answer, std::int64_t now_ms);
   void add_violation(const std::string& kind, const Answer& answer, std::int64_t now_ms);
 
   const Schedule& schedule_;

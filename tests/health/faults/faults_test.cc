@@ -173,8 +173,8 @@ TEST(GeneratedFaults, ClientsKeepTheLastRegionWhileOthersRefuseOrTimeOut) {
   EXPECT_EQ(search({.schedules = test::rounds(30), .draw = draw_last_region_schedule}), 0U);
 }
 
-TEST(GeneratedFaults, ClientsLeaveAFailingRegionForThoseBehindAPartition) {
-  EXPECT_EQ(search({.schedules = test::rounds(15), .draw = draw_partition_schedule}), 0U);
+TEST(GeneratedFaults, AnEarlierFaultDoesNotHideTheLossOfARegion) {
+  EXPECT_EQ(search({.schedules = test::rounds(30), .draw = draw_sequence_schedule}), 0U);
 }
 
 TEST(GeneratedFaults, ClientsDoNotMoveToALossyRegionWithTheOrigin) {
@@ -209,10 +209,10 @@ TEST(GeneratedFaults, SchedulesThatFoundBugsPass) {
         300003604U})
     EXPECT_EQ(search({.from = seed, .schedules = 1, .draw = draw_schedule_without_hits}), 0U);
   for (const std::uint64_t seed :
-       {430009089U, 720005976U, 750000164U, 400038427U, 760002839U, 770007856U, 850003061U,
-        940006075U, 941005644U, 941008838U, 960005847U, 961001564U, 992502298U, 760001312U,
-        770008327U, 901000443U, 950009648U, 994004092U, 994006761U, 995000599U, 995000812U,
-        995007481U, 996006316U, 998015922U, 998019869U})
+       {430009089U, 720005976U, 750000164U, 400038427U, 760002839U,  770007856U, 850003061U,
+        940006075U, 941005644U, 941008838U, 960005847U, 961001564U,  992502298U, 760001312U,
+        770008327U, 901000443U, 950009648U, 994004092U, 994006761U,  995000599U, 995000812U,
+        995007481U, 996006316U, 998015922U, 998019869U, 1320015020U, 1320018847U})
     EXPECT_EQ(search({.from = seed, .schedules = 1}), 0U);
 }
 
@@ -261,8 +261,8 @@ int main(int argc, char** argv) {
       options.draw = meridian::faults::draw_flapping_schedule;
     } else if (flag == "--successive") {
       options.draw = meridian::faults::draw_successive_schedule;
-    } else if (flag == "--partition") {
-      options.draw = meridian::faults::draw_partition_schedule;
+    } else if (flag == "--sequence") {
+      options.draw = meridian::faults::draw_sequence_schedule;
     } else if (flag == "--last-region") {
       options.draw = meridian::faults::draw_last_region_schedule;
     } else if (flag == "--lossy-origin") {
@@ -288,7 +288,7 @@ int main(int argc, char** argv) {
              "[--hard | --doubts | --only-hits | --last-hits]] [--long | --single | --edges | "
              "--drained | --flapping | "
              "--successive | --balancers | "
-             "--partition | --last-region | --lossy-origin | --lossy-survivor | --no-hits] [--timing N]\n";
+             "--sequence | --last-region | --lossy-origin | --lossy-survivor | --no-hits] [--timing N]\n";
       return 2;
     }
   }

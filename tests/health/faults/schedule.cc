@@ -266,26 +266,40 @@ Schedule draw_last_region_schedule(std::uint64_t seed) {
   return schedule;
 }
 
-Schedule draw_partition_schedule(std::uint64_t seed) {
-  sim::Dice dice(seed, "partition");
+Schedule draw_sequence_schedule(std::uint64_t seed) {
+  enum class Order : std::uint8_t { kFleetThenOrigin, kFleetThenEdges, kOriginThenRegion };
+  const auto order = static_cast<Order>(seed % 3);
+  sim::Dice dice(seed, "sequence");
   Schedule schedule;
   const Topology& fleet = schedule.fleet;
-  while (fleet.regions < 3 || fleet.place_of(fleet.origin) < fleet.regions ||
-         fleet.place_of(fleet.name_servers.front()) >= fleet.regions)
+  do {
     schedule.fleet = draw_topology(dice);
+  } while (fleet.place_of(fleet.origin) < fleet.regions ||
+           fleet.place_of(fleet.name_servers.front()) >= fleet.regions ||
+           (order == Order::kFleetThenOrigin && fleet.regions < 3));
   const std::size_t region = fleet.place_of(fleet.name_servers.front());
-  const auto cut = [&](std::int64_t at_ms, HostSet towards, const std::string& text) {
+  const auto cut = [&](std::int64_t at_ms, HostSet where, HostSet towards, const std::string& text) {
     NetworkFault& fault = schedule.network_faults.emplace_back();
-    static_cast<Fault&>(fault) = {at_ms, kNeverMs, fleet.hosts_in(region), fleet.place_name(region) + text};
-    fault.towards = towards & ~fault.where;
+    static_cast<Fault&>(fault) = {at_ms, kNeverMs, where, text};
+    fault.towards = towards & ~where;
     fault.effect.loss = 1;
   };
-  const HostSet origins = fleet.hosts_with(Role::kOrigin);
+  const std::string name = fleet.place_name(region);
+  const HostSet hosts = fleet.hosts_in(region), origins = fleet.hosts_with(Role::kOrigin), all = ~HostSet();
   const std::int64_t at_ms = Schedule::kWarmMs + draw_time_ms(dice, 20'000, 35'000);
-  cut(Schedule::kWarmMs, ~(origins | fleet.hosts_with(Role::kClients)), " cut off from the fleet");
-  cut(at_ms, origins, " towards=origins");
-  schedule.has_hits = dice.percent(50);
-  schedule.judges_edges = true;
+  if (order == Order::kOriginThenRegion) {
+    cut(Schedule::kWarmMs, origins, all, "the origin loss=100%");
+    cut(at_ms, hosts, all, name + " loss=100%");
+  } else {
+    cut(Schedule::kWarmMs, hosts, ~(origins | fleet.hosts_with(Role::kClients)),
+        name + " cut off from the fleet");
+    if (order == Order::kFleetThenOrigin)
+      cut(at_ms, hosts, origins, name + " towards=origins");
+    else
+      cut(at_ms, hosts & fleet.hosts_with(Role::kEdge), all, name + " at=edges loss=100%");
+  }
+  schedule.has_hits = order == Order::kOriginThenRegion || dice.percent(50);
+  schedule.judges_edges = order == Order::kFleetThenOrigin;
   schedule.must_leave = {region, at_ms + kFailoverMs};
   schedule.end_ms = at_ms + 2 * kFailoverMs;
   return schedule;

@@ -125,8 +125,9 @@ Schedule draw_flapping_schedule(std::uint64_t seed);
 Schedule draw_successive_schedule(std::uint64_t seed);
 // Draws three to five regions. The one with the origin is cut off, and all others but one lose their edges.
 Schedule draw_last_region_schedule(std::uint64_t seed);
-// Cuts a region with a name server off from two or more others, and later from the origin too.
-Schedule draw_partition_schedule(std::uint64_t seed);
+// Draws one of three sequences, in which a first fault hides the second. A region with a name server loses
+// the rest of the fleet, and then the origin or its edges. Or the origin is lost, and then that region.
+Schedule draw_sequence_schedule(std::uint64_t seed);
 // Draws two regions. The one with the origin loses so many packets that only the other's cache serves well.
 Schedule draw_lossy_origin_schedule(std::uint64_t seed);
 // Draws two regions. One loses some packets. The other, which has no origin, is later cut off or killed.

@@ -94,9 +94,6 @@ class Simulation {
     for (const HostId edge : fleet_.edges) {
       if (given[edge]) environment_.cached_until_ms[edge] = now_ms + ttl_ms_;
     }
-    if (const auto left = schedule_.must_leave;
-        left && now_ms >= left->second && (given & fleet_.hosts_in(left->first)).any())
-      outcome_.violations.emplace("kept-the-failing-region", "at " + std::to_string(now_ms / 1000) + " s");
     if (schedule_.judges_edges) edges_.check(environment_.yielding, given, now_ms);
     return are_all_at_home;
   }
