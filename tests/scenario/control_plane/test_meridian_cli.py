@@ -303,7 +303,8 @@ def test_a_log_moves_to_etcd_and_back(control, etcd, meridian, tmp_path):
     assert moved.returncode == 0, moved.stderr
     twice = meridian("store", "migrate", "--from", f"sqlite:{database}", "--to", place)
     assert twice.returncode == 1 and "not empty" in twice.stderr
-    stale = subprocess.run([binary("meridian-control"), "--listen", "127.0.0.1:0", "--data", node.data], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+    stale = subprocess.run([binary("meridian-control"), "--listen", "127.0.0.1:0", "--data", node.data],
+                           capture_output=True, text=True, timeout=PATIENCE_S, check=False)
     assert stale.returncode != 0 and "log.db was moved to" in stale.stderr, stale.stderr
     there = control("node-2", config=f'etcd: {{ endpoints: ["{cluster.clients[0]}"], prefix: /moved/ }}\n')
     there.until_ready()

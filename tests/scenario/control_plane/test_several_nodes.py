@@ -62,7 +62,8 @@ def test_machines_and_logins_follow_the_nodes_until_none_of_the_first_is_left(st
     urls, running = fleet.servers, dict(enumerate(fleet.nodes))
     # The machines know the first node under another name than the list has.
     fleet.servers = [urls[0].replace("127.0.0.1", "localhost")]
-    assert fleet.run("login", "--server", fleet.servers[0], "--token-file", next(tmp_path.glob("node-*/admin.token")), "--ca", tmp_path / "node-0/ca.pem").returncode == 0
+    token_file = next(tmp_path.glob("node-*/admin.token"))
+    assert fleet.run("login", "--server", fleet.servers[0], "--token-file", token_file, "--ca", tmp_path / "node-0/ca.pem").returncode == 0
     token = json.loads(fleet.run("join-token", "make", "dns", "--name-servers", "--output", "json").stdout)["token"]
     fleet.join()
     name_server = start_name_server()
