@@ -70,7 +70,7 @@ TEST(KnownNodesTest, ReachEachRunningNodeOnceWhileNodesAreAddedRemovedAndStopped
       }
       const int node = 1 + static_cast<int>(random() % 6);
       if (cluster.running == std::set{node}) continue;
-      const unsigned change = random() % 3;
+      const auto change = random() % 3;
       if (change == 0) cluster.members.insert(node), cluster.running.insert(node);
       if (change == 1) cluster.members.erase(node);
       if (change != 0) cluster.running.erase(node);
