@@ -5,14 +5,15 @@
 namespace meridian::verdicts {
 namespace {
 
-TEST(SilentRegionFallback, OnlyARegionThatMayBeAliveReplacesOneThatKeepsRefusing) {
+TEST(SilentRegionFallback, OnlyARegionThatMayBeAliveReplacesOneThatKeepsRefusingOrFailsFromInside) {
   using enum wire::RegionHealthState;
-  const wire::RegionHealthVote refusal{"us", kDead, "no answer: Connection refused"};
-  const wire::RegionHealthVote timeout{"us", kDead, "no answer: did not accept the connection in time"};
-  for (unsigned flags = 0; flags < 64; ++flags) {
+  for (unsigned flags = 0; flags < 128; ++flags) {
     const auto has = [flags](unsigned bit) { return (flags >> bit & 1) != 0; };
     const bool lasts = has(0), us_refuses = has(1), eu_is_silent = has(2), has_one_witness = has(3);
-    const bool was_reached = has(4), is_uninterrupted = has(5);
+    const bool was_reached = has(4), is_uninterrupted = has(5), is_witness_in_us = has(6);
+    const std::string witness = is_witness_in_us ? "us" : "office";
+    const wire::RegionHealthVote refusal{witness, kDead, "no answer: Connection refused"};
+    const wire::RegionHealthVote timeout{witness, kDead, "no answer: did not accept the connection in time"};
     std::vector<wire::RegionHealthVerdict> verdicts = {
         {"eu", kDead, {}, 0, std::vector(has_one_witness ? 1 : 2, eu_is_silent ? timeout : refusal)},
         {"us", kDead, {}, 0, {us_refuses ? refusal : timeout}}};
@@ -22,7 +23,9 @@ TEST(SilentRegionFallback, OnlyARegionThatMayBeAliveReplacesOneThatKeepsRefusing
       fallback.update(are_all_dead ? verdicts : decltype(verdicts)(), are_all_dead, now_ms);
     }
     fallback.apply({was_reached ? "eu" : "ap"}, verdicts);
-    EXPECT_EQ(verdicts[0].state, flags == 63 ? kIll : kDead) << flags;
+    const bool is_replaced = lasts && is_uninterrupted && (us_refuses || is_witness_in_us) && eu_is_silent &&
+                             has_one_witness && was_reached;
+    EXPECT_EQ(verdicts[0].state, is_replaced ? kIll : kDead) << flags;
     EXPECT_EQ(verdicts[1].state, kDead) << flags;
   }
 }
