@@ -269,6 +269,8 @@ def start_two_regions(machines, *us_addresses):  # noqa: F811
         "sites": [{"name": "shop", "hosts": ["shop.test"], "origins": [{"url": f"http://{MACHINES['world']}:3000"}]}]}))
     machines.must("control", "meridian config apply fleet.yaml --yes")
     machines.start("world", f"{sys.executable} -m http.server --bind {MACHINES['world']} --directory world 3000")
+    # An origin shows an edge's isolation only if it has answered that edge before.
+    until(lambda: machines.run("world", f"curl -s http://{MACHINES['world']}:3000/").returncode == 0)
     for name in ("fra-1", "nyc-1"):
         machines.start(name, f"meridian-edge --join {edge_token}").wait_for_error("is in force")
     machines.start("ns1", f"meridian-dns --join {dns_token}")
@@ -322,7 +324,7 @@ def test_edge_that_has_lost_the_fleet_and_the_origin_fails_its_health_url(machin
             machines.must(name, f"ip rule {verb} to {MACHINES['nyc-1']} blackhole")
 
     start_two_regions(machines, MACHINES["nyc-1"])
-    until(lambda: machines.must("control", "meridian region list").count(" up ") == 2)
+    until(lambda: machines.must("control", "meridian region list").count(" 1 of 1 ") == 4)  # votes and edges
     change_rules("add")
     until(lambda: health("nyc-1") == "region is dead")
     assert health("fra-1") == "ok"
