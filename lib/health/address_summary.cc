@@ -48,6 +48,7 @@ bool is_unusable(std::span<const RegionProbeResults> regions, AddressFamily fami
 // A path is not steady while its past losses keep the port from being up.
 wire::PathState path_state_of(const ProbeState& probes) {
   const wire::PathState state = probes.path().state();
+  if (probes.is_flapping() && state != wire::PathState::kFailing) return wire::PathState::kLossy;
   const bool is_down = probes.state() != RegionHealthState::kUp || probes.has_just_recovered();
   if (state != wire::PathState::kSteady || !is_down || !probes.was_last_probe_successful()) return state;
   // The history of a path starts with its first answer.
@@ -140,7 +141,8 @@ PortGrade grade_port(const ProbeState& probes, const HostState& host, RegionHeal
   const bool loses_packets =
       region == RegionHealthState::kIll
           ? is_lossy && probes.state() != RegionHealthState::kUp && probes.has_lost_probes()
-          : probes.state() == RegionHealthState::kIll && probes.path().state() == wire::PathState::kLossy;
+          : probes.state() == RegionHealthState::kIll &&
+                (probes.is_flapping() || probes.path().state() == wire::PathState::kLossy);
   return loses_packets          ? PortGrade::kFails
          : is_worse || is_lossy ? PortGrade::kUndecided
                                 : PortGrade::kServes;
@@ -230,7 +232,8 @@ std::optional<wire::HealthObservation> summarize_region_probes(
     const bool is_unusable_here = unusable != AddressFamily::kNone &&
                                   host_address_family(address.host) == unusable &&
                                   !address.probes->was_last_probe_answered();
-    is_failing_now = is_failing_now || (!is_unusable_here && !address.probes->has_stopped_failing());
+    const bool has_recovered = address.probes->has_stopped_failing() && !address.probes->is_flapping();
+    is_failing_now = is_failing_now || (!is_unusable_here && !has_recovered);
     if (!is_unusable_here)
       hosts[address.host].add(address);
     else if (std::find(seen.abstains.begin(), seen.abstains.end(), address.host) == seen.abstains.end())

@@ -11,6 +11,9 @@ namespace {
 
 using wire::RegionHealthState;
 
+// No probe starts while one waits for its timeout, which by default takes two intervals.
+constexpr int kTicksPerTimeout = 2;
+
 // Counts the set bits among the lowest `count` bits, which are the most recent probes.
 unsigned count_recent_bits(std::uint64_t bits, unsigned count) {
   return static_cast<unsigned>(std::popcount(bits & ((std::uint64_t{1} << count) - 1)));
@@ -39,9 +42,13 @@ void ProbeState::record_probe(const ProbeResult& probe) {
     path_.record_loss(is_timeout);
   failed_ = (failed_ << 1) | (is_good ? 0 : 1);
   failure_history_ = (failure_history_ << 1) | (is_good ? 0 : 1);
-  timeout_history_ = (timeout_history_ << 1) | (is_timeout ? 1 : 0);
+  if (is_timeout) outages_.record_downtime(kTicksPerTimeout);
+  if (is_good) outages_.record_uptime(1);
   silent_ = (silent_ << 1) | (probe.status == 0 ? 1 : 0);
-  if (!is_good) failure_reason_ = std::move(failure);
+  if (is_flapping() && is_timeout && probe.status == 0)
+    failure = no_answer_reason("repeated outages: " + probe.why);
+  // The probe that spans the end of an outage is slow, which says less than the outage.
+  if (!is_good && !(is_flapping() && failure.starts_with(kSlowReason))) failure_reason_ = std::move(failure);
   update_latency_baseline(probe, is_good);
   const RegionHealthState before = state_;
   const RegionHealthState next = next_state();
@@ -55,8 +62,8 @@ void ProbeState::record_probe(const ProbeResult& probe) {
 
 void ProbeState::erase_outage() {
   const int length = std::countr_one(failure_history_);
-  for (std::uint64_t* const history : {&failure_history_, &timeout_history_})
-    *history = length < 64 ? *history >> length : 0;
+  failure_history_ = length < 64 ? failure_history_ >> length : 0;
+  outages_.forget_running_outage();
   path_.erase_outage();
 }
 
@@ -102,21 +109,15 @@ bool ProbeState::are_recent_probes_unanswered() const {
 // runs of failures, while an outage of any length is one.
 bool ProbeState::fails_intermittently() const {
   constexpr unsigned kEntryWindow = 32, kExitWindow = 63, kCleanProbes = 24;
-  if (has_repeated_outages()) return true;
+  if (is_flapping()) return true;
   if (count_recent_bits(failure_history_, kCleanProbes) == 0) return false;
   const std::uint64_t runs = failure_history_ & ~(failure_history_ >> 1);
   return count_recent_bits(runs, state_ == RegionHealthState::kUp ? kEntryWindow : kExitWindow) >=
          rules_.fall + 2;
 }
 
-// No probe starts while one waits for its timeout, so a flapping link fails few of them in much of the time.
-// Each run of failures counts once, and its first two timeouts count too.
-bool ProbeState::has_repeated_outages() const {
-  constexpr unsigned kWindow = 32, kCleanProbes = 16;
-  if (count_recent_bits(timeout_history_, kCleanProbes) == 0) return false;
-  const unsigned runs = count_recent_bits(failure_history_ & ~(failure_history_ << 1), kWindow);
-  const std::uint64_t timeouts = timeout_history_ & ~(failure_history_ >> 1 & failure_history_ >> 2);
-  return runs >= 2 && runs + count_recent_bits(timeouts, kWindow) >= rules_.fall + 2;
+bool ProbeState::is_flapping() const {
+  return outages_.is_flapping(kTicksPerTimeout * static_cast<int>(rules_.fall));
 }
 
 RegionHealthState ProbeState::next_state() const {
@@ -134,7 +135,7 @@ bool ProbeState::do_probes_contradict_state() const {
     case RegionHealthState::kUp:
       return count_recent_bits(failed_, 2 * rules_.fall - 1) > 0;
     case RegionHealthState::kIll:
-      return ((failed_ & 1) == 0 && !has_repeated_outages()) || !was_last_probe_answered();
+      return ((failed_ & 1) == 0 && !is_flapping()) || !was_last_probe_answered();
     case RegionHealthState::kDead:
       break;
   }

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "lib/health/outage_history.h"
 #include "lib/health/path_history.h"
 #include "lib/wire/verdict.h"
 
@@ -72,6 +73,8 @@ class ProbeState {
   bool has_just_recovered() const {
     return state_ == wire::RegionHealthState::kUp && was_ill_ && !is_stably_healthy();
   }
+  // Returns true if short outages with timeouts keep recurring.
+  bool is_flapping() const;
   const PathHistory& path() const { return path_; }
   wire::RegionHealthState state() const { return state_; }
   // Returns the reason for the last failure, or "" while the state is up.
@@ -96,18 +99,17 @@ class ProbeState {
   void update_latency_baseline(const ProbeResult& probe, bool is_good);
   bool are_recent_probes_unanswered() const;  // true if none of the last `fall` probes got a response
   bool fails_intermittently() const;
-  bool has_repeated_outages() const;
   wire::RegionHealthState next_state() const;
 
   HealthCheckRules rules_;
   PathHistory path_;
+  OutageHistory outages_;
   wire::RegionHealthState state_ = wire::RegionHealthState::kUp;
   std::string failure_reason_;
   // History of recent probes, one bit each, with the newest in the lowest bit.
   std::uint64_t failed_ = 0;
   std::uint64_t silent_ = 0;
   std::uint64_t failure_history_ = 0;  // like `failed_`, but a recovery does not clear it
-  std::uint64_t timeout_history_ = 0;
   bool has_probed_ = false;
   bool is_outage_of_observer_ = false;
   // Number of consecutive successful probes; saturates at kNeverFailed.

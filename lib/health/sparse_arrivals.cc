@@ -8,12 +8,12 @@ namespace meridian::health {
 
 void SparseArrivals::record(Second second) {
   arrivals_ <<= 1;
-  gaps_ <<= 1;
   if (second == Second::kIdle) {
     if (++pause_seconds_ == kMaxHistorySeconds) *this = {};
-    if (is_gap(pause_seconds_) && !is_gap(pause_seconds_ - 1)) gaps_ |= 1;
+    if (is_gap(pause_seconds_)) gaps_.record_downtime(is_gap(pause_seconds_ - 1) ? 1 : pause_seconds_);
     return;
   }
+  gaps_.record_uptime(is_gap(pause_seconds_) ? 1 : pause_seconds_ + 1);
   // A fault must not soon become usual, so a gap changes a short history as little as a full one.
   idle_seconds_ += pause_seconds_ * (is_gap(pause_seconds_) ? history_seconds() / kMaxHistorySeconds : 1);
   busy_seconds_ += 1;
@@ -26,6 +26,8 @@ void SparseArrivals::record(Second second) {
   arrivals_ |= 1;
   impaired_ = impaired_ << 1 | (second == Second::kImpaired ? 1 : 0);
 }
+
+bool SparseArrivals::is_interrupted() const { return gaps_.is_flapping(4); }
 
 // This is Laplace's rule of succession. The history begins with an arrival, which therefore does not count.
 double SparseArrivals::chance_of_pause(int seconds) const {

@@ -1,8 +1,8 @@
 #pragma once
 
-#include <bit>
 #include <cstdint>
 
+#include "lib/health/outage_history.h"
 #include "lib/wire/verdict.h"
 
 namespace meridian::health {
@@ -28,8 +28,8 @@ class SparseArrivals {
   // Returns kRecentlyServed, kUnknown, or kFailing if the pause is too long for chance or clients keep
   // suffering. `incident_seconds` is the time for which the edge's own probes have been failing.
   wire::PathState state(int incident_seconds = 0) const;
-  // Returns true if clients have recently paused twice for too long, as they do behind a flapping link.
-  bool is_interrupted() const { return std::popcount(gaps_ & kRecentSeconds) >= 2; }
+  // Returns true if clients keep pausing for too long, as they do behind a flapping link.
+  bool is_interrupted() const;
   // Returns true if the port usually has several clients in kMaxPauseSeconds.
   bool is_in_regular_use() const { return usual_rate() * kMaxPauseSeconds >= 2; }
   // Returns the probability that a pause of a working port lasts this long. A short history makes it higher.
@@ -37,14 +37,13 @@ class SparseArrivals {
 
  private:
   static constexpr int kPauseSecondsPerVisit = 8;  // a visit is a run of seconds with arrivals
-  static constexpr std::uint32_t kRecentSeconds = (1U << 28) - 1;
   // Both assume a few idle seconds before the history.
   double history_seconds() const { return busy_seconds_ + idle_seconds_ + 4; }
   double usual_rate() const { return busy_seconds_ / history_seconds(); }
   bool is_gap(int seconds) const;
 
-  // One bit for each second, with the newest in the lowest bit.
-  std::uint32_t arrivals_ = 0, gaps_ = 0;
+  OutageHistory gaps_;
+  std::uint32_t arrivals_ = 0;  // one bit for each second, with the newest in the lowest bit
   std::uint32_t impaired_ = 0;  // one bit for each second with arrivals
   int pause_seconds_ = 0, patience_seconds_ = 0;
   double busy_seconds_ = 0, idle_seconds_ = 0;  // of the last ten minutes, without the current pause

@@ -4,7 +4,7 @@
 
 # What sanitizers could find in these, they find in others: they are about texts, scripts, command lines, and whole worlds of the
 # lab, where the search for leaks looks into the wrong /proc.
-not_sanitized=(bgp capacity config demo docs drill drill_all failover fleet_drill guide hardening incidents input_limits
+not_sanitized=(bgp capacity config demo docs drill drill_all failover flapping fleet_drill guide hardening incidents input_limits
   install lab lab_faults late lossy_paths manual meridian_cli monitoring name_server_evidence quickstart recipes released_offers results runbooks runner)
 
 # These test the decisions of the control plane and of observers, with code that other scenarios and unit tests run under sanitizers.

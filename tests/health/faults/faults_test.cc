@@ -6,6 +6,8 @@
 #include <cstdlib>
 #include <format>
 #include <iostream>
+#include <ranges>
+#include <span>
 
 #include "lib/base/logger.h"
 #include "tests/health/faults/expected_doubts.h"
@@ -128,6 +130,56 @@ std::uint64_t search(const SearchOptions& options) {
   return violating;
 }
 
+// Prints the usage and returns nullopt if an argument is wrong.
+std::optional<SearchOptions> parse_options(std::span<char*> arguments) {
+  SearchOptions options{.schedules = 1};
+  const std::map<std::string, std::uint64_t*> numbers = {{"--seed", &options.from},
+                                                         {"--from", &options.from},
+                                                         {"--timing", &options.timing},
+                                                         {"--schedules", &options.schedules},
+                                                         {"--examples", &options.examples}};
+  const std::map<std::string, bool*> switches = {{"--until-found", &options.stops_at_first},
+                                                 {"--each", &options.prints_each}};
+  const std::map<std::string, bool (*)(const Schedule&)> filters = {{"--hard", is_hard},
+                                                                    {"--doubts", requires_doubt},
+                                                                    {"--only-hits", serves_only_hits},
+                                                                    {"--last-hits", has_only_hits_left}};
+  const std::map<std::string, Schedule (*)(std::uint64_t)> families = {
+      {"--long", draw_long_schedule},
+      {"--single", draw_single_fault_schedule},
+      {"--edges", draw_edge_schedule},
+      {"--drained", draw_drained_schedule},
+      {"--balancers", draw_balancer_schedule},
+      {"--flapping", draw_flapping_schedule},
+      {"--intermittent", draw_intermittent_schedule},
+      {"--successive", draw_successive_schedule},
+      {"--sequence", draw_sequence_schedule},
+      {"--last-region", draw_last_region_schedule},
+      {"--lossy-origin", draw_lossy_origin_schedule},
+      {"--lossy-survivor", draw_lossy_survivor_schedule},
+      {"--no-hits", draw_schedule_without_hits}};
+  for (std::size_t i = 0; i < arguments.size(); ++i) {
+    const std::string flag = arguments[i];
+    options.prints_trace = options.prints_trace || flag == "--seed";
+    if (switches.contains(flag)) {
+      *switches.at(flag) = true;
+    } else if (filters.contains(flag)) {
+      options.accepts = filters.at(flag);
+    } else if (families.contains(flag)) {
+      options.draw = families.at(flag);
+    } else if (numbers.contains(flag) && i + 1 < arguments.size()) {
+      *numbers.at(flag) = std::strtoull(arguments[++i], nullptr, 10);
+    } else {
+      std::cerr << std::format("usage: faults_test [OPTION]...\nwith a number: {:n:s}\nswitches: {:n:s}\n",
+                               std::views::keys(numbers), std::views::keys(switches))
+                << std::format("filters: {:n:s}\nfamilies: {:n:s}\n", std::views::keys(filters),
+                               std::views::keys(families));
+      return std::nullopt;
+    }
+  }
+  return options;
+}
+
 TEST(GeneratedFaults, ClientsAreServedInAllSeededSchedules) {
   EXPECT_EQ(search({.schedules = test::rounds(150)}), 0U);
 }
@@ -154,6 +206,14 @@ TEST(GeneratedFaults, VerdictsHoldThroughLongFaults) {
 
 TEST(GeneratedFaults, ClientsLeaveFlappingAddresses) {
   EXPECT_EQ(search({.schedules = 80, .draw = draw_flapping_schedule}), 0U);
+}
+
+// README.md lists the violations of the other schedules of this family.
+TEST(GeneratedFaults, ClientsLeaveBusyAddressesThatTimeOutNowAndThen) {
+  const auto is_busy_and_silent = [](const Schedule& each) {
+    return !each.is_quiet && !each.network_faults.front().effect.rejects;
+  };
+  EXPECT_EQ(search({.schedules = 15, .draw = draw_intermittent_schedule, .accepts = is_busy_and_silent}), 0U);
 }
 
 TEST(GeneratedFaults, CacheHitsDoNotHideFailingMisses) {
@@ -233,64 +293,8 @@ int main(int argc, char** argv) {
   meridian::configure_process_logger("faults_test", {.min_level = meridian::LogLevel::kError});
   testing::InitGoogleTest(&argc, argv);
   if (argc == 1) return RUN_ALL_TESTS();
-  meridian::faults::SearchOptions options;
-  const std::map<std::string, std::uint64_t*> numbers = {{"--seed", &options.from},
-                                                         {"--from", &options.from},
-                                                         {"--timing", &options.timing},
-                                                         {"--schedules", &options.schedules},
-                                                         {"--examples", &options.examples}};
-  options.schedules = 1;
-  for (int i = 1; i < argc; ++i) {
-    const std::string flag = argv[i];
-    options.prints_trace = options.prints_trace || flag == "--seed";
-    if (flag == "--until-found") {
-      options.stops_at_first = true;
-    } else if (flag == "--each") {
-      options.prints_each = true;
-    } else if (flag == "--long") {
-      options.draw = meridian::faults::draw_long_schedule;
-    } else if (flag == "--single") {
-      options.draw = meridian::faults::draw_single_fault_schedule;
-    } else if (flag == "--edges") {
-      options.draw = meridian::faults::draw_edge_schedule;
-    } else if (flag == "--drained") {
-      options.draw = meridian::faults::draw_drained_schedule;
-    } else if (flag == "--balancers") {
-      options.draw = meridian::faults::draw_balancer_schedule;
-    } else if (flag == "--flapping") {
-      options.draw = meridian::faults::draw_flapping_schedule;
-    } else if (flag == "--successive") {
-      options.draw = meridian::faults::draw_successive_schedule;
-    } else if (flag == "--sequence") {
-      options.draw = meridian::faults::draw_sequence_schedule;
-    } else if (flag == "--last-region") {
-      options.draw = meridian::faults::draw_last_region_schedule;
-    } else if (flag == "--lossy-origin") {
-      options.draw = meridian::faults::draw_lossy_origin_schedule;
-    } else if (flag == "--lossy-survivor") {
-      options.draw = meridian::faults::draw_lossy_survivor_schedule;
-    } else if (flag == "--no-hits") {
-      options.draw = meridian::faults::draw_schedule_without_hits;
-    } else if (flag == "--hard") {
-      options.accepts = meridian::faults::is_hard;
-    } else if (flag == "--doubts") {
-      options.accepts = meridian::faults::requires_doubt;
-    } else if (flag == "--only-hits") {
-      options.accepts = meridian::faults::serves_only_hits;
-    } else if (flag == "--last-hits") {
-      options.accepts = meridian::faults::has_only_hits_left;
-    } else if (numbers.contains(flag) && i + 1 < argc) {
-      *numbers.at(flag) = std::strtoull(argv[++i], nullptr, 10);
-    } else {
-      std::cerr
-          << "usage: faults_test [--seed N | --schedules N [--from N] [--examples N] [--until-found] "
-             "[--each] "
-             "[--hard | --doubts | --only-hits | --last-hits]] [--long | --single | --edges | "
-             "--drained | --flapping | "
-             "--successive | --balancers | "
-             "--sequence | --last-region | --lossy-origin | --lossy-survivor | --no-hits] [--timing N]\n";
-      return 2;
-    }
-  }
-  return meridian::faults::search(options) == 0 ? 0 : 1;
+  const std::optional<meridian::faults::SearchOptions> options =
+      meridian::faults::parse_options(std::span(argv, static_cast<std::size_t>(argc)).subspan(1));
+  if (!options) return 2;
+  return meridian::faults::search(*options) == 0 ? 0 : 1;
 }

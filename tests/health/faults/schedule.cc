@@ -197,20 +197,36 @@ Schedule draw_balancer_schedule(std::uint64_t seed) {
   }
 }
 
-Schedule draw_flapping_schedule(std::uint64_t seed) {
-  sim::Dice dice(seed, "flapping");
+namespace {
+
+Schedule draw_repeated_outages(sim::Dice& dice, bool has_long_pauses) {
   Schedule schedule;
   schedule.fleet = draw_topology(dice);
   schedule.is_quiet = dice.percent(30);
   NetworkFault fault;
   while (fault.effect.loss < 1) fault = draw_network_fault(schedule.fleet, dice);
   fault.start_ms = Schedule::kWarmMs + draw_time_ms(dice, 250, 1000);
-  fault.on_ms = draw_time_ms(dice, 2000, 8000);
-  fault.off_ms = draw_time_ms(dice, 1000, fault.on_ms);
+  fault.on_ms = draw_time_ms(dice, has_long_pauses ? 4000 : 2000, 8000);
+  fault.off_ms = has_long_pauses ? draw_time_ms(dice, fault.on_ms, 4 * fault.on_ms)
+                                 : draw_time_ms(dice, 1000, fault.on_ms);
   fault.text += " on=" + std::to_string(fault.on_ms) + "ms off=" + std::to_string(fault.off_ms) + "ms";
-  schedule.end_ms = fault.start_ms + 2 * kFailoverMs;
+  // The first outage does not show that it repeats.
+  if (has_long_pauses) schedule.failover_ms += fault.on_ms + fault.off_ms;
+  schedule.end_ms = fault.start_ms + 2 * schedule.failover_ms;
   schedule.network_faults = {fault};
   return schedule;
+}
+
+}  // namespace
+
+Schedule draw_flapping_schedule(std::uint64_t seed) {
+  sim::Dice dice(seed, "flapping");
+  return draw_repeated_outages(dice, false);
+}
+
+Schedule draw_intermittent_schedule(std::uint64_t seed) {
+  sim::Dice dice(seed, "intermittent");
+  return draw_repeated_outages(dice, true);
 }
 
 Schedule draw_successive_schedule(std::uint64_t seed) {

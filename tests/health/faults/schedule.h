@@ -120,6 +120,9 @@ Schedule draw_drained_schedule(std::uint64_t seed);
 Schedule draw_balancer_schedule(std::uint64_t seed);
 // Draws one network fault that loses all packets for some seconds, and then pauses for at most as long.
 Schedule draw_flapping_schedule(std::uint64_t seed);
+// Draws the same with outages of 4 to 8 s, and pauses of up to four times that. The time for the failover
+// counts from the second outage.
+Schedule draw_intermittent_schedule(std::uint64_t seed);
 // Draws three to five regions that are killed or cut off one after another. The first may stay down. Each
 // failover must be as quick as the manual says of a single one.
 Schedule draw_successive_schedule(std::uint64_t seed);

@@ -1,0 +1,58 @@
+#include "lib/health/outage_history.h"
+
+#include <gtest/gtest.h>
+
+namespace meridian::health {
+namespace {
+
+constexpr int kMinDowntime = 6;
+
+// Returns the number of ticks for which the history was flapping.
+int record_ticks(OutageHistory& history, bool is_down, int ticks) {
+  int flapping = 0;
+  for (int i = 0; i < ticks; ++i) {
+    if (is_down)
+      history.record_downtime(1);
+    else
+      history.record_uptime(1);
+    flapping += history.is_flapping(kMinDowntime) ? 1 : 0;
+  }
+  return flapping;
+}
+
+TEST(OutageHistory, OneOutageOfAnyLengthIsNoFlapping) {
+  for (int down = 1; down <= 100; ++down) {
+    OutageHistory history;
+    EXPECT_EQ(record_ticks(history, true, down) + record_ticks(history, false, 100), 0) << down;
+  }
+}
+
+TEST(OutageHistory, RegularOutagesFlapFromTheSecondOneUntilTheyStop) {
+  for (int down = 3; down <= 8; ++down) {
+    for (int up = 1; up <= 5 * down; ++up) {
+      SCOPED_TRACE(testing::Message() << down << " down, " << up << " up");
+      OutageHistory history;
+      record_ticks(history, true, down);
+      record_ticks(history, false, up);
+      record_ticks(history, true, down);
+      for (int i = 0; i < 10; ++i)
+        ASSERT_EQ(record_ticks(history, false, up) + record_ticks(history, true, down), up + down);
+      EXPECT_LT(record_ticks(history, false, 200), up + 16);
+    }
+  }
+}
+
+TEST(OutageHistory, RareOrForgottenOutagesAreNoFlapping) {
+  for (int down = 1; down <= 20; ++down) {
+    OutageHistory rare, forgotten;
+    for (int i = 0; i < 10; ++i) {
+      EXPECT_EQ(record_ticks(rare, true, down) + record_ticks(rare, false, 10 * down + 10), 0) << down;
+      forgotten.record_downtime(down);
+      forgotten.forget_running_outage();
+      EXPECT_EQ(record_ticks(forgotten, false, 3), 0) << down;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace meridian::health
