@@ -14,7 +14,8 @@ from test_client_evidence import AROUND, EU, FLEET, US, clients, status
 def test_clients_stay_away_between_repeated_outages(world, tmp_path, monkeypatch):  # noqa: F811
     monkeypatch.setenv("MERIDIAN_GEO_DIR", str(tmp_path))
     (tmp_path / "fleet.yaml").write_text(FLEET)
-    lab = world(AROUND, "--fleet", tmp_path / "fleet.yaml", "--https")
+    # If eu had the only origin, its outages would look like those of the name server in us.
+    lab = world(AROUND + "origins: [us]\n", "--fleet", tmp_path / "fleet.yaml", "--https")
 
     def answers():
         return [lab.ask(place, "plain", "www.example.test") for place in ("berlin", "boston")]
