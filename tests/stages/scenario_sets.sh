@@ -11,6 +11,8 @@ not_sanitized=(bgp capacity config demo docs drill drill_all failover flapping f
 sanitized_in_soak=(backup config_from_scripts console control_etcd default_observers doctor doctor_fleet edge_problems
   every_state fleet_secrets full_disk health observers outside_checks partial_failures problems purge_verify
   region_returns relayed_scrape rollout scaling scrape site_changes site_tokens steering)
+# These do so too, and spend most of their time waiting for a fleet's timers.
+sanitized_in_soak+=(changed_machines client_evidence manual_failback ordinary_changes restored_node)
 # These start whole fleets to join edges and to issue certificates. test_edge_joins.py and test_acme.py do both under sanitizers.
 sanitized_in_soak+=(acme_dns acme_fleet edges join peers_joined tls_clients)
 # These run the code of other scenarios again: with older data, with real clients, with compression, or to measure memory.
