@@ -5,17 +5,19 @@
 namespace meridian::health {
 namespace {
 
-// A longer outage gets a verdict, whose relapses the hysteresis counts.
-constexpr int kMaxOutage = 16;
+// A longer outage gets a verdict, whose relapses the hysteresis counts. It keeps a small weight, because it
+// may consist of several whose uptimes no probe has met.
+constexpr int kMaxOutage = 16, kLongOutageWeight = 2;
 constexpr int kUptimePerDowntime = 8, kMaxUptime = 40;
 constexpr int kMinPatience = 16, kExtraPatience = 8;
 
 }  // namespace
 
-void OutageHistory::record_downtime(int ticks) { running_ = std::min(running_ + ticks, kMaxOutage + 1); }
+void OutageHistory::record_downtime(int ticks) { running_ = std::min(running_ + ticks, kMaxUptime + 1); }
 
 void OutageHistory::record_uptime(int ticks) {
-  if (running_ > kMaxOutage) *this = {};
+  if (running_ > kMaxUptime) *this = {};
+  if (running_ > kMaxOutage) running_ = kLongOutageWeight;
   if (running_ > 0) {
     const bool continues = continues_series();
     patience_ = continues ? std::max(kMinPatience, uptime_ + kExtraPatience) : 0;

@@ -10,7 +10,8 @@ void SparseArrivals::record(Second second) {
   arrivals_ <<= 1;
   if (second == Second::kIdle) {
     if (++pause_seconds_ == kMaxHistorySeconds) *this = {};
-    if (is_gap(pause_seconds_)) gaps_.record_downtime(is_gap(pause_seconds_ - 1) ? 1 : pause_seconds_);
+    // A pause may be chance until it becomes a gap, so at most two of those seconds count.
+    if (is_gap(pause_seconds_)) gaps_.record_downtime(is_gap(pause_seconds_ - 1) ? 1 : 2);
     return;
   }
   gaps_.record_uptime(is_gap(pause_seconds_) ? 1 : pause_seconds_ + 1);

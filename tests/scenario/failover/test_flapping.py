@@ -20,17 +20,20 @@ def test_clients_stay_away_between_repeated_outages(world, tmp_path, monkeypatch
     def answers():
         return [lab.ask(place, "plain", "www.example.test") for place in ("berlin", "boston")]
 
+    def run_phase(command, seconds):
+        assert lab.say(command) == ["ok"]
+        end = time.monotonic() + seconds
+        until(lambda: time.monotonic() > end)
+
     until(lambda: answers() == [{EU}, {US}])
     with clients(lab, "berlin", EU) as in_eu, clients(lab, "boston", US) as in_us:
         until(lambda: min(len(in_eu), len(in_us)) > 200)
         after_pauses = []
         for _ in range(4):
-            assert lab.say("fault loss=100% eu") == ["ok"]
-            time.sleep(5)
-            assert lab.say("heal eu") == ["ok"]
-            time.sleep(15)
+            run_phase("fault loss=100% eu", 5)
+            run_phase("heal eu", 15)
             after_pauses.append(answers())
         assert after_pauses[2:] == [[{US}, {US}]] * 2
         assert "repeated outages" in status(lab)
-        time.sleep(20)
+        run_phase("heal eu", 20)
         until(lambda: answers() == [{EU}, {US}])
