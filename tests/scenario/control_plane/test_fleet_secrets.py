@@ -96,6 +96,8 @@ class SecretFleet:
             "admin": {"address": "127.0.0.1:0", "token_file": "edge.token"}, "access_log": {"path": "access.log", "format": "json"},
             "control": {"servers": self.servers, "data": "edge", "join_token": "join.token", "retry": "200ms", "report_interval": "200ms"}}))
         self.start_edge()
+        # `config apply --wait` does not wait for an edge that has not reported yet.
+        until(lambda: all(edge["state"] == "up" for edge in json.loads(self.call("GET", "/v1/edges")[1])["edges"]))
 
     def start_edge(self):
         self.edge = Edge(self.start("meridian-edge", "--config", self.folder / "edge.yaml"))
