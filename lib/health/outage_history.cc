@@ -9,7 +9,7 @@ namespace {
 // may consist of several whose uptimes no probe has met.
 constexpr int kMaxOutage = 16, kLongOutageWeight = 2;
 constexpr int kUptimePerDowntime = 8, kMaxUptime = 40;
-constexpr int kMinPatience = 16, kExtraPatience = 8;
+constexpr int kExtraPatience = 8, kMinPatience = 16, kMaxPatience = kMaxUptime + kExtraPatience;
 
 }  // namespace
 
@@ -20,11 +20,11 @@ void OutageHistory::record_uptime(int ticks) {
   if (running_ > kMaxOutage) running_ = kLongOutageWeight;
   if (running_ > 0) {
     const bool continues = continues_series();
-    patience_ = continues ? std::max(kMinPatience, uptime_ + kExtraPatience) : 0;
+    patience_ = continues ? std::clamp(uptime_ + kExtraPatience, kMinPatience, kMaxPatience) : 0;
     downtime_ = std::min(running_ + (continues ? downtime_ : 0), kMaxUptime);
     running_ = uptime_ = 0;
   }
-  uptime_ = std::min(uptime_ + ticks, kMaxUptime + kExtraPatience);
+  uptime_ = std::min(uptime_ + ticks, kMaxPatience);
 }
 
 bool OutageHistory::continues_series() const {

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <random>
+
 namespace meridian::health {
 namespace {
 
@@ -39,6 +41,18 @@ TEST(OutageHistory, RegularOutagesFlapFromTheSecondOneUntilTheyStop) {
         ASSERT_EQ(record_ticks(history, false, up) + record_ticks(history, true, down), up + down);
       EXPECT_LT(record_ticks(history, false, 200), up + 16);
     }
+  }
+}
+
+TEST(OutageHistory, FlappingEndsAfterAnySeries) {
+  std::mt19937 random(1);
+  for (int round = 0; round < 2000; ++round) {
+    OutageHistory history;
+    for (int i = 0; i < 8; ++i) {
+      record_ticks(history, false, std::uniform_int_distribution(1, 50)(random));
+      record_ticks(history, true, std::uniform_int_distribution(1, 20)(random));
+    }
+    ASSERT_LT(record_ticks(history, false, 100), 48) << round;
   }
 }
 
