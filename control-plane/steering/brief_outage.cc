@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "control-plane/steering/usable_addresses.h"
+
 namespace meridian::control::steering {
 
-// Returns true if a region is up for the first time, and a map from scratch would disturb no ramp.
-bool BriefOutageTracker::has_fleet_grown(const SteeringMap& last, const SteeringSnapshot& now,
-                                         const EdgesByRegion& edges) {
+// Returns true if a region is up for the first time, and no region has to wait because of relapses.
+bool BriefOutageTracker::has_fleet_grown(const SteeringSnapshot& now, const EdgesByRegion& edges) {
   bool has_grown = false;
   for (const Region& region : now.regions) {
     if (region.health == RegionHealthState::kUp)
@@ -15,12 +16,11 @@ bool BriefOutageTracker::has_fleet_grown(const SteeringMap& last, const Steering
     else if (edges(region.name) == Edges::kNone)
       unstarted_.insert(region.name);
   }
-  return has_grown && std::ranges::all_of(last.regions(),
-                                          [](const SteeringMap::Region& each) { return each.back_ms == 0; });
+  return has_grown && std::ranges::all_of(now.regions, [](const Region& each) { return each.relapses == 0; });
 }
 
 BriefOutageTracker::SharedMap BriefOutageTracker::choose_previous_map(const SharedMap& last,
-                                                                      const SteeringSnapshot& now,
+                                                                      SteeringSnapshot now,
                                                                       const EdgesByRegion& edges,
                                                                       double request_rate) {
   constexpr double kMaxIdleRate = 10;
@@ -29,7 +29,9 @@ BriefOutageTracker::SharedMap BriefOutageTracker::choose_previous_map(const Shar
   if (last == nullptr || elapsed_ms < 0 || elapsed_ms > std::min(kMaxTtls * now.ttl_ms, kMaxOutageMs))
     before_outage_ = nullptr;
   if (last == nullptr) return last;
-  if (has_fleet_grown(*last, now, edges) && request_rate < kMaxIdleRate) {
+  // For the map, an outage lasts until an address serves, which may be after the region's verdict.
+  now = with_failing_regions_dead(std::move(now));
+  if (has_fleet_grown(now, edges) && request_rate < kMaxIdleRate) {
     before_outage_ = nullptr;
     return std::make_shared<const SteeringMap>();
   }

@@ -24,11 +24,11 @@ class BriefOutageTracker {
   // Returns the map from which the next one is computed: `last`, which may be nullptr, or the one from before
   // an outage that has just ended. `request_rate` is what the edges report, because the demand in `now` is an
   // estimate in a new fleet.
-  SharedMap choose_previous_map(const SharedMap& last, const SteeringSnapshot& now,
-                                const EdgesByRegion& edges, double request_rate);
+  SharedMap choose_previous_map(const SharedMap& last, SteeringSnapshot now, const EdgesByRegion& edges,
+                                double request_rate);
 
  private:
-  bool has_fleet_grown(const SteeringMap& last, const SteeringSnapshot& now, const EdgesByRegion& edges);
+  bool has_fleet_grown(const SteeringSnapshot& now, const EdgesByRegion& edges);
 
   std::set<std::string> unstarted_;  // regions that have been down since they had no edges
   SharedMap before_outage_;

@@ -9,35 +9,70 @@ namespace {
 
 using RegionEdges = BriefOutageTracker::Edges;
 
-// Returns true if the first map after an outage of one region routes as the last one before it.
-bool returns_at_once(std::int64_t outage_ms, RegionEdges during, RegionEdges after,
-                     std::uint64_t relapses = 0, double request_rate = 0) {
+struct Outage {
+  std::int64_t duration_ms = 0;
+  RegionEdges during, after;
+  std::uint64_t relapses = 0;
+  double request_rate = 0;
+};
+
+// The first region fails. Its verdict may end before the fault of its address, and the other region may have
+// had a ramp long ago.
+bool returns_at_once(const Outage& outage, bool is_address_late, bool had_other_ramp) {
   SteeringSnapshot now;
   now.now_ms = 1'000'000;
-  for (const char* name : {"eu", "us"}) now.regions.emplace_back().name = name;
-  BriefOutageTracker tracker;
-  const auto first = std::make_shared<const SteeringMap>(compute_next_steering_map({}, now));
-  auto map = first;
-  for (const bool is_over : {false, true}) {
-    now.regions[0].health = is_over ? RegionHealthState::kUp : RegionHealthState::kDead;
-    now.regions[0].relapses = relapses;
-    const auto from = tracker.choose_previous_map(
-        map, now, [&](const auto&) { return is_over ? after : during; }, request_rate);
-    map = std::make_shared<const SteeringMap>(compute_next_steering_map(*from, now));
-    now.now_ms += outage_ms;
+  for (const auto& [name, ip] : {std::pair("eu", "192.0.2.1"), std::pair("us", "192.0.2.2")}) {
+    now.regions.emplace_back().name = name;
+    now.regions.back().addresses = {*SocketAddress::from_ip(ip, 0)};
   }
-  return map->has_same_routing(*first);
+  const SteeringMap first = compute_next_steering_map({}, now);
+  SteeringMap before = first;
+  if (had_other_ramp) {
+    for (const RegionHealthState state : {RegionHealthState::kDead, RegionHealthState::kUp}) {
+      now.regions[1].health = state;
+      before = compute_next_steering_map(before, now);
+    }
+    before = compute_converged_map(before, now);
+  }
+  BriefOutageTracker tracker;
+  auto map = std::make_shared<const SteeringMap>(before);
+  const auto step = [&](RegionEdges edges) {
+    const auto from =
+        tracker.choose_previous_map(map, now, [&](const auto&) { return edges; }, outage.request_rate);
+    map = std::make_shared<const SteeringMap>(compute_next_steering_map(*from, now));
+  };
+  Region& region = now.regions[0];
+  region.health = RegionHealthState::kDead;
+  region.relapses = outage.relapses;
+  step(outage.during);
+  now.now_ms += outage.duration_ms;
+  region.health = RegionHealthState::kUp;
+  if (is_address_late) {
+    region.faults = {{"192.0.2.1", "", wire::AddressFaultState::kFailing, "no answer (port 443)"}};
+    step(outage.after);
+    region.faults.clear();
+  }
+  step(outage.after);
+  return map->has_same_routing(before) || map->has_same_routing(first);
 }
 
 TEST(BriefOutage, OnlyARestartOrAFirstStartSkipsTheRamp) {
   using enum BriefOutageTracker::Edges;
-  EXPECT_TRUE(returns_at_once(6000, kOther, kJustStarted));
-  EXPECT_TRUE(returns_at_once(600'000, kNone, kJustStarted));
-  EXPECT_FALSE(returns_at_once(600'000, kNone, kJustStarted, 0, 1000));
-  EXPECT_FALSE(returns_at_once(6000, kOther, kOther));
-  EXPECT_FALSE(returns_at_once(6000, kUnheard, kJustStarted));
-  EXPECT_FALSE(returns_at_once(60'000, kOther, kJustStarted));
-  EXPECT_FALSE(returns_at_once(6000, kOther, kJustStarted, 1));
+  for (const bool is_address_late : {false, true}) {
+    for (const bool had_other_ramp : {false, true}) {
+      SCOPED_TRACE(testing::Message() << is_address_late << had_other_ramp);
+      const auto skips_ramp = [&](const Outage& outage) {
+        return returns_at_once(outage, is_address_late, had_other_ramp);
+      };
+      EXPECT_TRUE(skips_ramp({6000, kOther, kJustStarted}));
+      EXPECT_TRUE(skips_ramp({600'000, kNone, kJustStarted}));
+      EXPECT_FALSE(skips_ramp({600'000, kNone, kJustStarted, 0, 1000}));
+      EXPECT_FALSE(skips_ramp({6000, kOther, kOther}));
+      EXPECT_FALSE(skips_ramp({6000, kUnheard, kJustStarted}));
+      EXPECT_FALSE(skips_ramp({60'000, kOther, kJustStarted}));
+      EXPECT_FALSE(skips_ramp({6000, kOther, kJustStarted, 1}));
+    }
+  }
 }
 
 }  // namespace
