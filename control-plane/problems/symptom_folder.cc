@@ -197,14 +197,15 @@ void fold_error_rates(FoldingPass& pass) {
   }
 }
 
-// Drops the failed probes of regions whose cause has ended a moment ago.
+// Drops the failed probes and fetches of regions whose cause has ended a moment ago.
 void drop_late_region_symptoms(FoldingPass& pass, std::map<std::string, SymptomFolder::RegionCause>& causes,
                                std::int64_t now_ms) {
   using enum wire::ProblemKind;
   std::erase_if(causes, [now_ms](const auto& each) {
     return each.second.last_open_ms < now_ms - SymptomFolder::kRegionLagMs;
   });
-  for (const FleetProblem* const symptom : pass.open({kRegionUnreachable, kRegionIll})) {
+  for (const FleetProblem* const symptom :
+       pass.open({kRegionUnreachable, kRegionIll, kOriginUnreachable, kOriginDegraded})) {
     // A verdict that is older than the cause has another one.
     const auto was_explained = [&](const std::string& region) {
       const auto cause = causes.find(region);

@@ -25,6 +25,13 @@ bool does_fault_cause_failover(const OriginFault& fault, upstream::SharedUpstrea
          group.classify_response(index, fault.status) == upstream::AttemptOutcome::kUnavailable;
 }
 
+// The probers can divert all requests before any of them has failed to connect, which leaves no evidence.
+bool is_avoided(upstream::SharedUpstreamGroup& group, std::size_t index) {
+  upstream::SharedTargetState& target = group.target(index);
+  return target.is_down() || target.reachability().is_unreachable() ||
+         group.reachability().current_path_fault() == upstream::NetworkPathFault::kNoConnection;
+}
+
 std::optional<int> find_block_of_this_edge(upstream::SharedUpstreamGroup& group, std::int64_t now_ms) {
   return group.refusals().find_recent_block(upstream::SharedUpstreamGroup::kDirectRoute, now_ms);
 }
@@ -54,6 +61,12 @@ void OriginProblemDetector::set_groups(std::vector<Group> groups) {
   suspects_ = std::move(kept);
 }
 
+void OriginProblemDetector::forget_responses() {
+  for (auto& [group, states] : suspects_) {
+    for (TargetState& state : states) state.responses = {};
+  }
+}
+
 void OriginProblemDetector::detect(const FailingNames& names, DetectedProblems& to) {
   for (std::size_t i = 0; i < std::min(groups_.size(), kGroupsPerRound); ++i) {
     const Group& group = groups_[next_group_++ % groups_.size()];
@@ -74,8 +87,8 @@ bool OriginProblemDetector::is_suspect(upstream::SharedUpstreamGroup& group,
                                        const FailingNames& names) const {
   for (std::size_t i = 0; i < group.target_count(); ++i) {
     upstream::SharedTargetState& target = group.target(i);
-    if (target.evidence().has_failures() || target.is_down() || find_failing_name(names, target) != nullptr ||
-        expiring_certificate(group, i))
+    if (target.evidence().has_failures() || is_avoided(group, i) ||
+        find_failing_name(names, target) != nullptr || expiring_certificate(group, i))
       return true;
   }
   return group.target_breakers().has_failures() || group.route_breakers().has_failures() ||
@@ -118,7 +131,7 @@ void OriginProblemDetector::diagnose(const Group& group, std::size_t index, cons
   // Requests that keep failing make a test connection needless.
   const bool needs_probe = sample.connects.count > 0
                                ? now_ms - sample.connects.last_ms >= kProbeMs
-                               : name != nullptr || target.is_down() || is_certificate_due;
+                               : name != nullptr || is_avoided(*group, index) || is_certificate_due;
   if (needs_probe && (!state.probed_ms || now_ms - *state.probed_ms >= kProbeMs) && probe_(group, index))
     state.probed_ms = now_ms;
 }

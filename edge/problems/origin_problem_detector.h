@@ -42,6 +42,8 @@ class OriginProblemDetector {
 
   // Sets the groups of the active configuration. The problems of other groups end.
   void set_groups(std::vector<Group> groups);
+  // Ends the problems that only further responses could end.
+  void forget_responses();
   void detect(const FailingNames& names, DetectedProblems& to);
 
  private:

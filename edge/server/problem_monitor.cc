@@ -43,6 +43,8 @@ void ProblemMonitor::run_round() {
   TrafficEvidence& evidence = sources_.evidence;
   if (now_ms >= list_groups_at_ms_) list_origin_groups();
 
+  // The edge's own network has failed those requests, and the next ones come only when its clients return.
+  if (std::exchange(was_stranded_, sources_.is_stranded()) && !was_stranded_) origins_.forget_responses();
   DetectedProblems found;
   origins_.detect(sources_.sites.dns_failures().failing_names(now_ms), found);
   // An edge without descriptors cannot connect to a healthy origin either.

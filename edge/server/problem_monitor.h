@@ -52,6 +52,7 @@ class ProblemMonitor {
     const RestartRequiredCheck& restart_check;
     const ControlThread* control = nullptr;
     std::function<bool()> is_draining;
+    std::function<bool()> is_stranded;  // see wire::EdgeHealthHeader
   };
   ProblemMonitor(EventLoop& main_loop, Sources sources, ProblemList& problems);
 
@@ -92,6 +93,7 @@ class ProblemMonitor {
   std::unordered_map<std::string, std::size_t> site_indices_;  // by name; filled on first use after a reload
   std::int64_t list_groups_at_ms_ = 0;
   std::string reload_error_;
+  bool was_stranded_ = false;
   Timer timer_;
 };
 

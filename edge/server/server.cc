@@ -246,7 +246,8 @@ void Server::start_threads() {
                               .announcer = announcer_,
                               .restart_check = *restart_check_,
                               .control = control_thread(),
-                              .is_draining = [this] { return is_draining(); }},
+                              .is_draining = [this] { return is_draining(); },
+                              .is_stranded = [this] { return probe_status_.is_stranded(); }},
       problems_);
   metrics_source_ = registry_->add_scrape_callback([this](stats::MetricSink& to) { report_metrics(to); });
   update_peers();

@@ -190,11 +190,13 @@ TEST_F(ProblemListTest, AnOriginIsBlamedUnlessAllEdgesThatMissItFailAtAllTheirAd
 
 TEST_F(ProblemListTest, RepairOfARegionOpensNoOtherProblem) {
   add_edge("nyc-1", "us", {{"region-unreachable", "", "eu", "eu", "Refused.", 0}});
+  add_edge("fra-1", "eu", {{"origin-unreachable", "shop", "", "http://app", "Timeout.", 0}});
   add_node_problem(wire::ProblemKind::kRegionDead, "eu");
   EXPECT_EQ(listed(), Listing{"critical region-dead eu"});
   own_.clear();
   EXPECT_EQ(listed(SymptomFolder::kRegionLagMs), Listing{});
-  EXPECT_EQ(listed(SymptomFolder::kRegionLagMs + 1), Listing{"critical region-unreachable eu"});
+  EXPECT_EQ(listed(SymptomFolder::kRegionLagMs + 1),
+            (Listing{"critical origin-unreachable http://app", "critical region-unreachable eu"}));
 }
 
 TEST_F(ProblemListTest, ARegionThatReturnsWithAFailingAddressStaysListed) {

@@ -66,6 +66,29 @@ TEST_F(OriginProblemTest, ProbesConfirmAndEndAFaultWithoutTraffic) {
   EXPECT_EQ(run(6), "");
 }
 
+TEST_F(OriginProblemTest, AnOriginThatRequestsAvoidIsTestedAlthoughNoneHasFailed) {
+  on_probe = [&] { refuse(); };
+  group->reachability().record_fault(upstream::NetworkPathFault::kNoConnection, clock.mono_ms());
+  group->reachability().record_relay_success(clock.mono_ms());
+  EXPECT_EQ(run(8), "origin-degraded");
+  configure({{.url = "http://a.test"}, {.url = "http://b.test", .backup = true}});
+  EXPECT_EQ(run(8), "");
+  group->target(0).reachability().set_unreachable();
+  EXPECT_EQ(run(8), "origin-degraded");
+}
+
+TEST_F(OriginProblemTest, ForgettingResponsesEndsNoFaultThatContinues) {
+  const auto hang = [&] { evidence().record_abandoned(); };
+  EXPECT_EQ(run(10, hang), "origin-unreachable");
+  EXPECT_EQ(run(30), "origin-unreachable");
+  detector.forget_responses();
+  EXPECT_EQ(run(1), "");
+  EXPECT_EQ(run(10, hang), "origin-unreachable");
+  EXPECT_EQ(run(5, [&] { refuse(); }), "origin-unreachable");
+  detector.forget_responses();
+  EXPECT_EQ(run(1), "origin-unreachable");
+}
+
 TEST_F(OriginProblemTest, FaultIsCriticalOnlyIfAllOriginsHaveOne) {
   configure({{.url = "http://a.test"}, {.url = "http://b.test"}});
   EXPECT_EQ(run(5, [&] { refuse(0); }), "origin-degraded");
