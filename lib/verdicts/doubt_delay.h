@@ -38,12 +38,12 @@ class DoubtDelay {
       doubt_ms_ = std::max(doubt_ms_, settle_ms * 9 / 4);
     const bool is_partial = votes == VoteClarity::kFailsPartly || votes == VoteClarity::kHasFailed;
     if (is_partial && !std::exchange(was_partial_, true)) restart(settle_ms);
-    // A lossy path delivers some reports in the shorter time. In the longer one, an edge finds that it is
-    // closed.
-    const std::int64_t wait_ms = votes == VoteClarity::kFailsFirst     ? 7 * settle_ms
+    failing_ms_ = votes_ <= VoteClarity::kInDoubt ? 0 : failing_ms_ + elapsed_ms;
+    incident_ms_ = votes_ == VoteClarity::kWorks ? 0 : incident_ms_ + elapsed_ms;
+    // A lossy path delivers some reports in the time of kFailsUnheard.
+    const std::int64_t wait_ms = votes == VoteClarity::kFailsFirst     ? wait_for_other_region_ms(settle_ms)
                                  : votes == VoteClarity::kFailsUnheard ? 4 * settle_ms
                                                                        : 0;
-    failing_ms_ = votes_ <= VoteClarity::kInDoubt ? 0 : failing_ms_ + elapsed_ms;
     is_over_ = doubt_ms_ <= settle_ms * 5 / 4 && votes != VoteClarity::kHasFailed && failing_ms_ >= wait_ms;
     recorded_ms_ = now_ms;
     votes_ = votes;
@@ -54,9 +54,18 @@ class DoubtDelay {
   bool has_doubt() const { return doubt_ms_ > 0 || votes_ == VoteClarity::kInDoubt; }
 
  private:
+  // In this time, a quiet edge of the other region finds that it is closed. It has had the time of the doubt
+  // for that too, unless the doubt is so old that this failure must be a second one.
+  std::int64_t wait_for_other_region_ms(std::int64_t settle_ms) const {
+    const std::int64_t doubted_ms = incident_ms_ - failing_ms_;
+    if (doubted_ms > 11 * settle_ms) return 7 * settle_ms;
+    return std::clamp(9 * settle_ms - doubted_ms, 2 * settle_ms, 7 * settle_ms);
+  }
+
   VoteClarity votes_ = VoteClarity::kWorks;
   std::optional<std::int64_t> recorded_ms_;
   std::int64_t doubt_ms_ = 0, failing_ms_ = 0;
+  std::int64_t incident_ms_ = 0;  // since the votes last found the target working
   bool is_over_ = true;
   bool was_partial_ = false;
 };

@@ -80,6 +80,13 @@ Schedule draw_schedule_without_hits(std::uint64_t seed) {
   return schedule;
 }
 
+Schedule draw_sparse_schedule(std::uint64_t seed) {
+  Schedule schedule = draw_single_fault_schedule(seed);
+  schedule.is_quiet = true;
+  schedule.quiet_period_s = 3 + seed % 6;
+  return schedule;
+}
+
 Schedule draw_edge_schedule(std::uint64_t seed) {
   Schedule schedule = draw_single_fault_schedule(seed);
   schedule.judges_edges = true;
@@ -147,9 +154,11 @@ std::optional<SearchOptions> parse_options(std::span<char*> arguments) {
   const std::map<std::string, Schedule (*)(std::uint64_t)> families = {
       {"--long", draw_long_schedule},
       {"--single", draw_single_fault_schedule},
+      {"--sparse", draw_sparse_schedule},
       {"--edges", draw_edge_schedule},
       {"--drained", draw_drained_schedule},
       {"--balancers", draw_balancer_schedule},
+      {"--new-connections", draw_new_connections_schedule},
       {"--flapping", draw_flapping_schedule},
       {"--intermittent", draw_intermittent_schedule},
       {"--successive", draw_successive_schedule},
@@ -204,6 +213,11 @@ TEST(GeneratedFaults, VerdictsHoldThroughLongFaults) {
   EXPECT_EQ(search({.schedules = 4, .draw = draw_long_schedule}), 0U);
 }
 
+TEST(GeneratedFaults, FewClientsLeaveARegionThatGetsNoNewConnections) {
+  // At seed 236, a name server waited for another region's evidence after the clients' longest pause.
+  EXPECT_EQ(search({.from = 236, .schedules = test::rounds(20), .draw = draw_new_connections_schedule}), 0U);
+}
+
 TEST(GeneratedFaults, ClientsLeaveFlappingAddresses) {
   EXPECT_EQ(search({.schedules = 80, .draw = draw_flapping_schedule}), 0U);
 }
@@ -256,6 +270,11 @@ TEST(GeneratedFaults, ALossyRegionTakesOverFromASilentOne) {
 
 TEST(GeneratedFaults, ALossyRegionDoesNotBelieveTheRefusalsOfItsOwnFirewall) {
   for (const std::uint64_t seed : {1'320'005'176U, 1'320'014'510U})
+    EXPECT_EQ(search({.from = seed, .schedules = 1}), 0U);
+}
+
+TEST(GeneratedFaults, TheWaitForAnotherRegionIncludesTheDoubtBeforeIt) {
+  for (const std::uint64_t seed : {1'320'010'328U, 1'320'016'446U, 1'320'018'211U, 1'350'002'911U})
     EXPECT_EQ(search({.from = seed, .schedules = 1}), 0U);
 }
 

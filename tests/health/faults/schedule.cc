@@ -197,6 +197,30 @@ Schedule draw_balancer_schedule(std::uint64_t seed) {
   }
 }
 
+Schedule draw_new_connections_schedule(std::uint64_t seed) {
+  sim::Dice dice(seed, "new connections");
+  Schedule schedule;
+  schedule.fleet = draw_topology(dice);
+  schedule.is_quiet = true;
+  schedule.quiet_period_s = 2 + dice.below(7);
+  schedule.has_hits = dice.percent(50);
+  const std::size_t region = dice.below(schedule.fleet.regions);
+  NetworkFault fault;
+  fault.start_ms = Schedule::kWarmMs + draw_time_ms(dice, 250, 60'000);
+  fault.where = schedule.fleet.hosts_in(region);
+  fault.towards = ~fault.where;
+  fault.hits_outbound = dice.percent(60);
+  fault.effect = {.loss = 1, .rejects = dice.percent(25)};
+  for (const std::uint16_t port : {kDnsPort, kHttpPort, kHttpsPort, kOriginPort, kPeerPort}) {
+    fault.port = port;
+    fault.text = schedule.fleet.place_name(region) + (fault.hits_outbound ? "" : " direction=in") +
+                 " port=" + std::to_string(port) + (fault.effect.rejects ? " reject" : "");
+    schedule.network_faults.push_back(fault);
+  }
+  schedule.end_ms = fault.start_ms + 2 * kFailoverMs;
+  return schedule;
+}
+
 namespace {
 
 Schedule draw_repeated_outages(sim::Dice& dice, bool has_long_pauses) {
@@ -427,7 +451,8 @@ bool Schedule::changes_at(std::int64_t at_ms) const {
 }
 
 std::string Schedule::describe() const {
-  std::string text = fleet.describe() + (is_quiet ? " quiet" : "") + (has_hits ? " hits" : "");
+  std::string text = fleet.describe() + (is_quiet ? " quiet=" + std::to_string(quiet_period_s) + "s" : "") +
+                     (has_hits ? " hits" : "");
   if (balancer_status) text += " balancer=" + std::to_string(*balancer_status);
   if (drained) text += " | " + fleet.place_name(*drained) + " drained";
   const auto add = [&](const Fault& fault) {

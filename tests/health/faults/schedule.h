@@ -84,7 +84,8 @@ struct Schedule {
   std::int64_t end_ms = 0;  // when the run ends, or the faults if `heals`
   std::int64_t failover_ms = kFailoverMs;
   bool heals = false;
-  bool is_quiet = false;  // an edge gets one request in two seconds, too few to judge a port by
+  bool is_quiet = false;  // an edge gets one request in `quiet_period_s`, too few to judge a port by
+  std::uint64_t quiet_period_s = 2;
   // Three in four requests are cache hits, and clients give up on a hanging miss before the edge does.
   bool has_hits = false;
   bool judges_edges = false;  // the edges count votes as they do without a leader; see EdgeOracle
@@ -118,6 +119,9 @@ Schedule draw_single_fault_schedule(std::uint64_t seed);
 Schedule draw_drained_schedule(std::uint64_t seed);
 // Draws like draw_schedule(), but edges are killed behind load balancers.
 Schedule draw_balancer_schedule(std::uint64_t seed);
+// Draws a quiet fleet with one region that can accept or open no new connections, as when its table of
+// connections is full. The lasting flows to control nodes and between name servers go on.
+Schedule draw_new_connections_schedule(std::uint64_t seed);
 // Draws one network fault that loses all packets for some seconds, and then pauses for at most as long.
 Schedule draw_flapping_schedule(std::uint64_t seed);
 // Draws the same with outages of 4 to 8 s, and pauses of up to four times that. The time for the failover

@@ -95,7 +95,8 @@ class Edge final : public Program {
     if (network_.now_ms() >= failing_until_ms_) condition_.failing_sites.clear();
     if (!has_clients || document_ == nullptr || environment_.cached_until_ms[host_] < network_.now_ms())
       return;
-    if (environment_.schedule.is_quiet && !machine_.dice().one_in(2)) return;
+    if (environment_.schedule.is_quiet && !machine_.dice().one_in(environment_.schedule.quiet_period_s))
+      return;
     const std::uint64_t earlier_requests = traffic_.requests;
     const bool has_hits = environment_.schedule.has_hits;
     const bool fails = truth.origin_fetch(host_) == Quality::kFailed;
