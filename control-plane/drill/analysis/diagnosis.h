@@ -23,6 +23,7 @@ struct FaultEvidence {
   std::string region;
   std::vector<FurtherFault> further_faults;
   std::int64_t fault_us = 0;  // how long the fault lasted
+  std::int64_t pause_us = 0;  // between the outages of a network fault that repeats
 
   // How long clients may see errors before recovery counts as late; see max_failover_time_ms().
   std::int64_t limit_us = 0;

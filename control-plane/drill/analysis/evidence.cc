@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "config/schema/network_fault.h"
+
 namespace meridian::drill {
 namespace {
 
@@ -98,6 +100,8 @@ FaultEvidence collect_evidence(const DrillTopology& world, const DrillMeasuremen
   evidence.fault = record.fault;
   evidence.region = world.regions[record.region].name;
   evidence.fault_us = std::min(record.heal_us, record.end_us) - record.fault_us;
+  evidence.pause_us =
+      config::parse_network_fault(record.dimensions).value_or(config::NetworkFault()).off_ms * 1000;
   evidence.further_faults = record.further_faults;
   for (std::size_t i = 0; i < world.regions.size(); ++i) {
     const bool has_fault = i == record.region || std::ranges::count(record.further_regions, i) > 0;
@@ -117,8 +121,9 @@ FaultEvidence collect_evidence(const DrillTopology& world, const DrillMeasuremen
   drop_isolated_failures(stale, record.fault_us);
   evidence.last_failure_us = std::min(time_to_last_us(failed, record), evidence.fault_us);
   evidence.stale_last_failure_us = std::min(time_to_last_us(stale, record), evidence.fault_us);
-  evidence.has_recovered = failed.empty() || evidence.fault_us - evidence.last_failure_us >
-                                                 std::min(ending_pause_us(failed), evidence.fault_us / 4);
+  evidence.has_recovered =
+      failed.empty() || evidence.fault_us - evidence.last_failure_us - evidence.pause_us >
+                            std::min(ending_pause_us(failed), evidence.fault_us / 4);
   const std::string& region =
       world.regions[describe_last_failures(failed, record, world.regions.size(), evidence)].name;
   if (region != evidence.region)

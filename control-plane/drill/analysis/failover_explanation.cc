@@ -193,6 +193,12 @@ class FailoverExplainer {
                   ", and the name servers did not remove the region by themselves.",
               "observe", "Run control nodes in three regions, and let the name servers `observe`."};
     }
+    // The votes may be those of a pause.
+    if (evidence_.pause_us > 0 && !evidence_.further_cause) {
+      return {"short outages", start + "its observers found no outage, or none that lasted long enough.",
+              "health.timeout",
+              "If the fault affects probes, a lower `health.timeout` or `health.fall` detects it."};
+    }
     const std::vector<wire::RegionHealthVote>& votes = evidence_.verdict->votes;
     const auto is_down = [](const wire::RegionHealthVote& vote) {
       return vote.state != wire::RegionHealthState::kUp;

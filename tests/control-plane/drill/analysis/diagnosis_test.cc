@@ -120,6 +120,9 @@ TEST(DrillDiagnosis, NamesTheFirstMissingStepOfAFailover) {
   verdict.votes = {{"us", wire::RegionHealthState::kUp, ""}, {"ap", wire::RegionHealthState::kUp, ""}};
   seen.verdict = verdict;
   EXPECT_EQ(cause_labels(setup, seen), "fault not detected");
+  FaultEvidence repeating = seen;
+  repeating.pause_us = 15 * kSecondUs;
+  EXPECT_EQ(cause_labels(setup, repeating), "short outages");
   verdict.votes[0] = {"us", wire::RegionHealthState::kDead, "us-1: no answer"};
   seen.verdict = verdict;
   EXPECT_EQ(cause_labels(setup, seen), "no majority");
@@ -226,6 +229,25 @@ TEST(DrillEvidence, RareFailuresThatContinueAreNoRecovery) {
       const FaultEvidence seen = collect_evidence(small_world(), drill.record, {});
       EXPECT_EQ(seen.has_recovered, end_us < drill.record.heal_us) << period_us;
       EXPECT_GE(seen.last_failure_us, end_us - period_us) << period_us;
+    }
+  }
+}
+
+TEST(DrillEvidence, ThePauseOfARepeatingFaultIsNoRecovery) {
+  for (std::int64_t fault_s = 45; fault_s <= 85; ++fault_s) {
+    for (const bool has_failed_over : {false, true}) {
+      SmallDrill drill;
+      drill.record.dimensions = "on=5s,off=15s";
+      drill.record.samples.clear();
+      drill.record.fault_us = 0;
+      drill.record.heal_us = drill.record.end_us = fault_s * kSecondUs;
+      for (std::int64_t at_us = 0; at_us < (has_failed_over ? 25 : fault_s) * kSecondUs;
+           at_us += kSecondUs / 10) {
+        if (at_us % (20 * kSecondUs) < 5 * kSecondUs)
+          drill.record.samples.push_back(
+              {0, 20'000, at_us, kHome, kNoRegion, RequestOutcome::kTimedOut, true});
+      }
+      EXPECT_EQ(collect_evidence(small_world(), drill.record, {}).has_recovered, has_failed_over) << fault_s;
     }
   }
 }
