@@ -126,10 +126,21 @@ std::string VanishedTrafficMonitor::describe_abandoned_addresses(const RegionSit
 }
 
 // A few busy clients may all choose the same address. The region then lacks less than half of an address's
-// share of its requests.
-bool VanishedTrafficMonitor::have_other_addresses_taken_over(const RegionSituation& region) const {
+// share of its requests, or they go to an edge that does not report.
+bool VanishedTrafficMonitor::may_other_addresses_have_taken_over(const RegionSituation& region) const {
   const auto addresses = static_cast<double>(region.client_ports_by_address.size());
-  return region.is_serving && region.rate >= rate_with_all_addresses_ * (1 - 0.5 / addresses);
+  return region.faulty_addresses.empty() &&
+         (!region.is_serving || region.rate >= rate_with_all_addresses_ * (1 - 0.5 / addresses));
+}
+
+// Clients that change their address with each answer make every edge report that they keep pausing. A port
+// that is closed differs from the others, or fails probes too.
+bool VanishedTrafficMonitor::may_clients_alternate(const RegionSituation& region) const {
+  const auto differs = [&](const auto& each) {
+    return !each.second.is_reported && health::are_served(clients_at(region.client_ports, each.first));
+  };
+  return region.client_ports_by_address.size() > 1 && region.rate > 0 && !region.do_probes_fail &&
+         std::ranges::none_of(ports_, differs);
 }
 
 std::optional<FleetProblem> VanishedTrafficMonitor::detect(const RegionSituation& region,
@@ -140,7 +151,7 @@ std::optional<FleetProblem> VanishedTrafficMonitor::detect(const RegionSituation
   const std::string ports =
       describe_abandoned_ports(region.client_ports, region.do_probes_fail, all, step.end_ms, ports_);
   const std::string addresses = describe_abandoned_addresses(region, all, step.end_ms);
-  if (addresses.empty()) rate_with_all_addresses_ = rate_.usual_rate(step.end_ms);
+  if (ports.empty() && addresses.empty()) rate_with_all_addresses_ = rate_.usual_rate(step.end_ms);
   const auto problem = [&](const char* cause, std::string detail, bool may_be_harmless) {
     FleetProblem made = make_fleet_problem(wire::ProblemKind::kTrafficVanished, region.name, cause);
     made.regions = {region.name};
@@ -160,11 +171,13 @@ std::optional<FleetProblem> VanishedTrafficMonitor::detect(const RegionSituation
                    "Resolvers keep getting its addresses, and its edges get no request.", false);
   constexpr const char* kPartial =
       "DNS still sends clients to the region, but some of its traffic has vanished.";
-  if (!ports.empty()) return problem(kPartial, "The usual connections are missing on " + ports + ".", false);
-  if (addresses.empty()) return std::nullopt;
-  const bool has_moved = have_other_addresses_taken_over(region);
-  return problem(has_moved ? "The region has its usual requests, but not at all of its addresses." : kPartial,
-                 "The usual connections are missing at " + addresses + ".", has_moved);
+  if (ports.empty() && addresses.empty()) return std::nullopt;
+  const bool has_moved =
+      (ports.empty() || may_clients_alternate(region)) && may_other_addresses_have_taken_over(region);
+  return problem(
+      has_moved ? "Clients have left an address of the region, and may use its others." : kPartial,
+      "The usual connections are missing " + (ports.empty() ? "at " + addresses : "on " + ports) + ".",
+      has_moved);
 }
 
 }  // namespace meridian::control

@@ -50,7 +50,8 @@ class VanishedTrafficMonitor {
                                               PortHistories& histories);
   std::string describe_abandoned_addresses(const RegionSituation& region,
                                            const std::vector<RegionSituation>& all, std::int64_t now_ms);
-  bool have_other_addresses_taken_over(const RegionSituation& region) const;
+  bool may_other_addresses_have_taken_over(const RegionSituation& region) const;
+  bool may_clients_alternate(const RegionSituation& region) const;
 
   double usual_share_ = 0;
   bool is_returning_ = false;           // the region was out, and has not regained half of its share

@@ -109,6 +109,57 @@ TEST_F(RegionTrafficProblemsTest, OneAddressIsReportedUntilItsClientsReturnOrDns
   }
 }
 
+TEST_F(RegionTrafficProblemsTest, AClientThatChangesItsAddressWithEachAnswerRaisesNoWarningUntilItIsBlocked) {
+  const health::ClientPort port{443, 0};
+  eu_.client_ports[port] = wire::PathState::kSteady;
+  for (int ttl_s = 2; ttl_s <= 30; ++ttl_s) {
+    detector_ = {};
+    std::array<health::ClientArrivals, 2> arrivals;
+    std::array<health::ClientTraffic, 2> totals;
+    // The client begins at one address, so that its port counts as busy.
+    const auto run_second = [&](int second, bool is_blocked) {
+      us_.rate = is_blocked ? 0 : 4;
+      health::ClientTraffic& used = totals[second < 60 ? 0 : static_cast<std::size_t>(second / ttl_s % 2)];
+      used.new_connections[port].sampled += is_blocked ? 0 : 4;
+      used.requests += is_blocked ? 0 : 4;
+      us_.client_ports[port] = wire::PathState::kUnknown;
+      for (std::size_t i = 0; i < arrivals.size(); ++i) {
+        arrivals[i].record(totals[i]);
+        const auto ports = arrivals[i].ports();
+        const wire::PathState state = ports.empty() ? wire::PathState::kUnknown : ports.front().paths[0];
+        us_.client_ports_by_address["192.0.2." + std::to_string(i)][port] = state;
+        wire::PathState& combined = us_.client_ports[port];
+        if (!health::are_served(combined) && state != wire::PathState::kUnknown) combined = state;
+      }
+      return problems_after(1);
+    };
+    for (int second = 0; second < 300; ++second)
+      ASSERT_NE(run_second(second, false), "traffic-vanished us;") << ttl_s << " at " << second;
+    for (int second = 300; second < 320; ++second) run_second(second, true);
+    EXPECT_EQ(run_second(320, true), "traffic-vanished us;") << ttl_s;
+  }
+}
+
+TEST_F(RegionTrafficProblemsTest, OneClosedPortOfSeveralIsAWarningAtTheUsualRate) {
+  using enum wire::PathState;
+  eu_.client_ports = us_.client_ports = {{{80, 0}, kSteady}, {{443, 0}, kSteady}};
+  us_.client_ports_by_address = {{"192.0.2.1", us_.client_ports}, {"192.0.2.2", us_.client_ports}};
+  problems_after(60);
+  us_.client_ports[{80, 0}] = kFailing;
+  us_.client_ports_by_address = {{"192.0.2.1", us_.client_ports}, {"192.0.2.2", us_.client_ports}};
+  EXPECT_EQ(problems_after(7), "traffic-vanished us;");
+}
+
+TEST_F(RegionTrafficProblemsTest, ClientsMayHaveMovedToAnEdgeThatDoesNotReport) {
+  const health::ClientPort port{443, 0};
+  eu_.client_ports[port] = us_.client_ports_by_address["192.0.2.1"][port] = wire::PathState::kSteady;
+  problems_after(60);
+  us_.is_serving = false;
+  us_.rate = 0;
+  us_.client_ports_by_address["192.0.2.1"][port] = wire::PathState::kFailing;
+  EXPECT_EQ(problems_after(30), "traffic-vanished us (notice);");
+}
+
 TEST_F(RegionTrafficProblemsTest, AnAddressThatDrainsIsNoProblem) {
   const health::ClientPort port{443, 0};
   us_.client_ports[port] = us_.client_ports_by_address["192.0.2.2"][port] = wire::PathState::kSteady;
