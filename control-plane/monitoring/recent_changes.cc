@@ -6,17 +6,20 @@
 namespace meridian::control {
 namespace {
 
-// Returns true if the problem's regions had lost the control plane before it distributed the change.
+// Returns true if the problem may be confined to edges that had lost the control plane before it distributed
+// the change.
 bool was_missed(const FleetChange& change, const FleetProblem& problem,
                 const std::vector<FleetProblem>& all) {
-  const auto was_silent = [&](const std::string& region) {
-    return std::ranges::any_of(all, [&](const FleetProblem& each) {
-      return each.is(wire::ProblemKind::kEdgesUnreachable) && each.subject == region &&
-             each.edges == each.total_edges && each.since_ms < change.time_ms;
-    });
-  };
+  std::set<std::string> regions, edges;
+  for (const FleetProblem& each : all) {
+    if (!each.is(wire::ProblemKind::kEdgesUnreachable) || each.is_notice() ||
+        (!each.predates_observation && each.since_ms >= change.time_ms))
+      continue;
+    regions.insert(each.subject);
+    edges.insert(each.edge_names.begin(), each.edge_names.end());
+  }
   return !change.undo_command.empty() && !problem.regions.empty() &&
-         std::ranges::all_of(problem.regions, was_silent);
+         std::ranges::includes(regions, problem.regions) && std::ranges::includes(edges, problem.edge_names);
 }
 
 }  // namespace

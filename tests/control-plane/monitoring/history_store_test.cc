@@ -109,21 +109,29 @@ TEST_F(HistoryStoreTest, AProblemIsAnnouncedOnceAndAnAcknowledgementEndsWhenItGe
   EXPECT_EQ(ledger->update(shown = {}, {}, {}, 60'000).at(0).event.type, "problem-ended");
 }
 
-TEST(RecentChanges, AChangeThatHasNotReachedARegionTriggersNothingThere) {
+TEST(RecentChanges, AChangeTriggersNothingAtTheEdgesThatHaveMissedIt) {
   RecentChanges changes;
   changes.add({.time_ms = 20'000, .suspect_ms = FleetChange::kDeliberateMs, .undo_command = "undo"});
   FleetProblem problem = make_fleet_problem(wire::ProblemKind::kNoCertificate, "shop.test", "");
   problem.since_ms = 60'000;
   problem.regions = {"us"};
   FleetProblem silence = make_fleet_problem(wire::ProblemKind::kEdgesUnreachable, "us", "");
-  silence.total_edges = 2;
-  for (const std::int64_t since_ms : {10'000, 30'000}) {
-    for (const std::uint64_t edges : {1U, 2U}) {
-      silence.since_ms = since_ms;
-      silence.edges = edges;
-      EXPECT_EQ(changes.find_trigger(problem, {silence}) == nullptr, since_ms == 10'000 && edges == 2);
-    }
-  }
+  silence.edge_names = {"us-2"};
+  const auto is_blamed = [&] { return changes.find_trigger(problem, {silence}) != nullptr; };
+  silence.since_ms = 30'000;
+  EXPECT_TRUE(is_blamed());
+  silence.predates_observation = true;
+  EXPECT_FALSE(is_blamed()) << "the node has restarted, and does not know when the silence began";
+  silence.predates_observation = false;
+  silence.since_ms = 10'000;
+  EXPECT_FALSE(is_blamed());
+  problem.edge_names = {"us-2"};
+  EXPECT_FALSE(is_blamed());
+  problem.edge_names = {"us-1", "us-2"};
+  EXPECT_TRUE(is_blamed());
+  problem.edge_names.clear();
+  problem.regions = {"eu", "us"};
+  EXPECT_TRUE(is_blamed());
 }
 
 }  // namespace
