@@ -17,7 +17,7 @@ constexpr std::uint64_t kMaxLoadPermille = 900;
 struct TroubledEdges {
   std::vector<std::string> silent = {}, late = {}, busy = {};
   std::int64_t silent_since_ms = INT64_MAX;  // the earliest of the silent edges' last reports
-  std::uint64_t starting = 0;                // edges without a report that do not count as silent
+  std::uint64_t excused = 0;                 // edges without a report that do not count as silent
   bool has_unheard = false;                  // true if a silent edge has never reported to this node
   bool has_lost = false;                     // true if a silent edge has not announced its shutdown
 };
@@ -34,8 +34,8 @@ std::map<std::string, TroubledEdges> troubled_edges_by_region(const NodeProblemI
       if (known->report.load_permille >= kMaxLoadPermille) region.busy.push_back(name);
       continue;
     }
-    if (input.starting_edges.contains(name)) {
-      ++region.starting;
+    if (input.excused_edges.contains(name)) {
+      ++region.excused;
       continue;
     }
     region.silent.push_back(name);
@@ -111,8 +111,8 @@ void detect_edge_problems(const std::string& region, const RegionTotals& sum, co
     return problem;
   };
   if (const auto unheard = sum.edges[static_cast<std::size_t>(Presence::kUnreachable)];
-      unheard > troubled.starting) {
-    FleetProblem& problem = add(wire::ProblemKind::kEdgesUnreachable, unheard - troubled.starting,
+      unheard > troubled.excused) {
+    FleetProblem& problem = add(wire::ProblemKind::kEdgesUnreachable, unheard - troubled.excused,
                                 "The control node gets no reports from these edges.");
     problem.edge_names = troubled.silent;
     if (problem.edges == problem.total_edges && is_served) {

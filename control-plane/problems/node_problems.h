@@ -24,8 +24,8 @@ struct NodeProblemInput {
   const EdgeReports& reports;
   const GoneEdgeDetector& gone_edges;
   std::int64_t now_ms = 0;
-  // Edges that have just joined, and whose first report is not due yet.
-  std::set<std::string> starting_edges = {};
+  // Edges that owe no report: they have just joined, or only a restored log still lists them.
+  std::set<std::string> excused_edges = {};
   // The regions of the fleet configuration; empty without `steering` or `health`.
   std::set<std::string> steered_regions = {};
   // The regions whose clients DNS has just moved away, because all their edges were stopping.

@@ -114,8 +114,9 @@ std::vector<FleetProblem> ProblemMonitor::detect_problems(std::vector<ReportingE
   const auto regions = edge_totals_by_region(state.membership().edges(), reports_, evaluated_ms_);
   NodeProblemInput input{
       state, log_.accepts_commands(), health_.is_enabled(), regions, reports_, gone_edges_, evaluated_ms_};
+  if (held_ != nullptr) input.excused_edges = held_->differing_edges().removed;
   for (const auto& [name, due_ms] : first_report_due_ms_) {
-    if (evaluated_ms_ < due_ms) input.starting_edges.insert(name);
+    if (evaluated_ms_ < due_ms) input.excused_edges.insert(name);
   }
   for (const auto& [region, addresses] : probed_.addresses) {
     if (state.steering_state().map_seq() > 0) input.steered_regions.insert(region);

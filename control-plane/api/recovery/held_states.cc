@@ -12,6 +12,10 @@ recovery::HistoryMark HeldStates::State::newest_mark() const {
   return newest;
 }
 
+bool HeldStates::State::is_held_by_edge() const {
+  return std::ranges::any_of(holders, [](const auto& each) { return each.second.is_edge; });
+}
+
 void HeldStates::drop_silent_and_decided() {
   for (auto& [digest, state] : states_) {
     std::erase_if(state.holders, [this, is_of_secrets = state.is_of_secrets()](const auto& each) {
@@ -86,18 +90,43 @@ std::vector<HeldStates::State> HeldStates::undecided() {
   return found;
 }
 
+HeldStates::DifferingEdges HeldStates::differing_edges() {
+  constexpr std::string_view kPrefix = recovery::kEdgePrefix;
+  DifferingEdges found;
+  for (const State& state : undecided()) {
+    // Any viewer's token can claim to be a name server, and must not hide a silent edge.
+    if (!state.is_held_by_edge()) continue;
+    for (const std::string& key : state.differing_keys) {
+      if (!key.starts_with(kPrefix)) continue;
+      const std::string name = key.substr(kPrefix.size());
+      if (state.records->at(key).empty())
+        found.removed.insert(name);
+      else if (log_.state()->membership().find_edge(name) == nullptr)
+        found.added.insert(name);
+    }
+  }
+  return found;
+}
+
 std::optional<FleetProblem> HeldStates::detect_problem() {
   const std::vector<State> states = undecided();
   if (states.empty()) return std::nullopt;
   FleetProblem problem = make_fleet_problem(wire::ProblemKind::kLogRestored, "",
                                             "The log has lost changes that edges or name servers still use.");
+  const auto [added, removed] = differing_edges();
+  if (!added.empty())
+    problem.add_detail("The log lacks these edges, so their traffic is not shown: " +
+                       join_problem_names({added.begin(), added.end()}) + ".");
+  if (!removed.empty())
+    problem.add_detail("The log still lists these edges, which have left the fleet: " +
+                       join_problem_names({removed.begin(), removed.end()}) + ".");
   std::vector<std::string> lacking;
   for (const auto& [name, edge] : log_.state()->membership().edges()) {
     const auto is_lacked = [holder = "edge " + name](const State& state) {
-      return !state.holders.contains(holder) &&
-             std::ranges::any_of(state.holders, [](const auto& each) { return each.second.is_edge; });
+      return !state.holders.contains(holder) && state.is_held_by_edge();
     };
-    if (edge.has_joined() && std::ranges::any_of(states, is_lacked)) lacking.push_back(name);
+    if (edge.has_joined() && !removed.contains(name) && std::ranges::any_of(states, is_lacked))
+      lacking.push_back(name);
   }
   if (!lacking.empty())
     problem.add_detail("These edges do not report all of them, and may serve with older ones: " +
@@ -107,9 +136,7 @@ std::optional<FleetProblem> HeldStates::detect_problem() {
 
 std::optional<ApiResponse> HeldStates::refuse_change_of(const std::string& key) {
   for (const State& state : undecided()) {
-    const bool has_edge = std::any_of(state.holders.begin(), state.holders.end(),
-                                      [](const auto& each) { return each.second.is_edge; });
-    if (has_edge && state.differing_keys.contains(key))
+    if (state.is_held_by_edge() && state.differing_keys.contains(key))
       return problem_response(409, "log-restored",
                               "The log was restored, and the edges hold a newer state. Compare them with "
                               "`meridian recovery`, and decide first.");

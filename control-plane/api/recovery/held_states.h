@@ -35,6 +35,7 @@ class HeldStates {
 
     bool is_of_secrets() const { return records->contains(recovery::kSecretsKey); }
     recovery::HistoryMark newest_mark() const;
+    bool is_held_by_edge() const;
   };
 
   HeldStates(EventLoop& loop, const ClusterLog& log, const SecretCipher* cipher)
@@ -46,6 +47,11 @@ class HeldStates {
   // Returns the states that wait for a decision, newest first.
   std::vector<State> undecided();
   std::vector<StateDifference> differences_of(const State& state) const;
+  // The edges that have joined or left in the lost entries.
+  struct DifferingEdges {
+    std::set<std::string> added, removed;
+  };
+  DifferingEdges differing_edges();
   std::optional<FleetProblem> detect_problem();
 
   // Returns the refusal of a change that edges would not apply, because they hold the record. Other holders

@@ -133,7 +133,7 @@ TEST_F(FindingsTest, StartingEdgeIsNotSilentWhateverTheStateOfTheOthers) {
     auto severity = wire::ProblemSeverity::kNotice;
     for (int rest = combination; const std::string& name : names) {
       const int state = std::exchange(rest, rest / kStates) % kStates;
-      if (state == kStarting) input.starting_edges.insert(name);
+      if (state == kStarting) input.excused_edges.insert(name);
       if (state != kStarting) silent.push_back(name);
       if (state == kStopped) detector.record_clean_stop(*state_.membership().find_edge(name), input.now_ms);
       if (state == kLost) severity = wire::ProblemSeverity::kWarning;

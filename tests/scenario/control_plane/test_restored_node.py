@@ -47,6 +47,16 @@ class RestorableFleet(SecretFleet):
     def add_blog(self):
         return self.apply(SHOP, **STEERED, sites=[{"name": "blog", "hosts": ["blog.example.test"], "origins": [{"url": self.app.url}]}])
 
+    def add_edge(self, name):
+        (self.folder / name).mkdir()
+        (self.folder / f"{name}.token").write_text(json.loads(self.call("POST", "/v1/edges", {"name": name, "region": "us"})[1])["token"])
+        (self.folder / f"{name}.yaml").write_text(json.dumps({
+            "listen": [{"address": "127.0.0.1:0"}], "workers": 1, "peers": {"self": name},
+            "control": {"servers": self.servers, "data": name, "join_token": f"{name}.token", "retry": "200ms"}}))
+        edge = Edge(self.start("meridian-edge", "--config", self.folder / f"{name}.yaml"))
+        edge.process.wait_for_error("following the log")
+        return edge
+
     def answers(self, site):
         return {address for number in range(30) for address in texts(self.dns.ask(f"{site}.cdn.test", source=f"127.1.{number}.9"))}
 
@@ -177,16 +187,11 @@ def test_applying_the_running_text_needs_no_decision(fleet, tmp_path):
 
 def test_edge_that_joined_after_the_backup_gets_purges_and_is_kept(fleet, tmp_path):
     fleet.must("backup", tmp_path / "backup.db")
-    (tmp_path / "late").mkdir()
-    (tmp_path / "late.token").write_text(json.loads(fleet.call("POST", "/v1/edges", {"name": "late", "region": "us"})[1])["token"])
-    (tmp_path / "late.yaml").write_text(json.dumps({
-        "listen": [{"address": "127.0.0.1:0"}], "workers": 1, "peers": {"self": "late"},
-        "control": {"servers": fleet.servers, "data": "late", "join_token": "late.token", "retry": "200ms"}}))
-    late = Edge(fleet.start("meridian-edge", "--config", tmp_path / "late.yaml"))
-    late.process.wait_for_error("following the log")
+    late = fleet.add_edge("late")
     fleet.must("purge", "--site", "shop", "--wait")
     fleet.restore()
     state = fleet.wait_for_differences("edge late")
+    until(lambda: "their traffic is not shown: late." in fleet.run("--output=json", "status").stdout)
     fleet.must("purge", "--tag", "after-the-restore")
     until(lambda: b"after-the-restore" in (tmp_path / "late/journal").read_bytes())
     late.process.wait_for_error("was removed from the cluster")
@@ -195,6 +200,20 @@ def test_edge_that_joined_after_the_backup_gets_purges_and_is_kept(fleet, tmp_pa
     assert "late" in fleet.must("edge", "list")
     assert "this edge drains" not in str(late.process.stderr), "the refusal of a restored node must move no client"
     fleet.must("purge", "--site", "shop", "--wait")
+
+
+def test_edge_that_left_after_the_backup_is_not_missed(fleet, tmp_path):
+    retired = fleet.add_edge("retired")
+    fleet.must("backup", tmp_path / "backup.db")
+    retired.process.stop()
+    fleet.must("edge", "remove", "retired")
+    fleet.must("purge", "--site", "shop", "--wait")
+    fleet.restore()
+    state = fleet.wait_for_differences("edge retired")
+    until(lambda: "which have left the fleet: retired." in fleet.run("--output=json", "status").stdout)
+    assert "edges-gone" not in fleet.run("--output=json", "status").stdout
+    fleet.must("recovery", "keep", state)
+    assert "retired" not in fleet.must("edge", "list")
 
 
 def test_new_log_gets_the_state_of_an_edge_that_joins_it(fleet, tmp_path):
