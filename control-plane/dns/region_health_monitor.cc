@@ -368,6 +368,12 @@ std::vector<wire::RegionHealthVerdict> RegionHealthMonitor::effective_health_ver
     const auto found = std::ranges::find(verdicts, region, &wire::RegionHealthVerdict::region);
     return found != verdicts.end() && best_rank(*found) >= health::ServiceRank::kFailing;
   };
+  // Only the leader knows which regions have never served.
+  for (wire::RegionHealthVerdict& verdict : verdicts) {
+    const auto logged =
+        std::ranges::find(leader_.accepted(), verdict.region, &wire::RegionHealthVerdict::region);
+    verdict.is_new = logged != leader_.accepted().end() && logged->is_new;
+  }
   fallback_.apply(expected_, verdicts,
                   count_living_regions(verdicts) > 0 && std::ranges::all_of(regions_, fails));
   unproven_.add_faults(verdicts);

@@ -47,17 +47,28 @@ void SilentRegionFallback::update(const std::vector<wire::RegionHealthVerdict>& 
     due_ms_ = std::ranges::any_of(verdicts, is_certainly_dead) ? std::optional(now_ms) : std::nullopt;
   else if (!due_ms_)
     due_ms_ = now_ms + RestartAllowance::kMaxOutageMs;
+  are_all_dead_ = are_all_dead;
   is_due_ = are_all_dead && now_ms >= *due_ms_;
 }
 
 void SilentRegionFallback::apply(const std::set<std::string>& reached,
                                  std::vector<wire::RegionHealthVerdict>& verdicts, bool do_all_fail) const {
-  if (!(is_due_ && std::ranges::any_of(verdicts, is_certainly_dead)) && !(do_all_fail && is_partitioned()))
-    return;
-  for (wire::RegionHealthVerdict& verdict : verdicts) {
-    if (is_silent_to_one_location(verdict) && reached.contains(verdict.region))
+  const auto choose = [&](const auto& is_chosen) {
+    bool has_chosen = false;
+    for (wire::RegionHealthVerdict& verdict : verdicts | std::views::filter(is_chosen)) {
       verdict.state = wire::RegionHealthState::kIll;
-  }
+      has_chosen = true;
+    }
+    return has_chosen;
+  };
+  const auto may_be_cut_off = [&](const wire::RegionHealthVerdict& each) {
+    return is_silent_to_one_location(each) && reached.contains(each.region);
+  };
+  const bool prefers_silent =
+      (is_due_ && std::ranges::any_of(verdicts, is_certainly_dead)) || (do_all_fail && is_partitioned());
+  if (prefers_silent && choose(may_be_cut_off)) return;
+  if (are_all_dead_ && std::ranges::any_of(verdicts, &wire::RegionHealthVerdict::is_new))
+    choose([](const auto& each) { return each.state == wire::RegionHealthState::kDead && !each.is_new; });
 }
 
 }  // namespace meridian::verdicts

@@ -273,6 +273,10 @@ TEST(GeneratedFaults, ALossyRegionDoesNotBelieveTheRefusalsOfItsOwnFirewall) {
     EXPECT_EQ(search({.from = seed, .schedules = 1}), 0U);
 }
 
+TEST(GeneratedFaults, ARegionThatHasNeverStartedIsNoFallback) {
+  EXPECT_EQ(search({.from = 1'360'004'787U, .schedules = 1}), 0U);
+}
+
 TEST(GeneratedFaults, TheWaitForAnotherRegionIncludesTheDoubtBeforeIt) {
   for (const std::uint64_t seed : {1'320'010'328U, 1'320'016'446U, 1'320'018'211U, 1'350'002'911U})
     EXPECT_EQ(search({.from = seed, .schedules = 1}), 0U);

@@ -46,5 +46,23 @@ TEST(SilentRegionFallback, ClientsThatHaveLeftARefusingRegionAreNotSentBack) {
   }
 }
 
+TEST(SilentRegionFallback, ARegionThatHasNeverServedIsTheLastChoice) {
+  using enum wire::RegionHealthState;
+  for (unsigned flags = 0; flags < 16; ++flags) {
+    const bool are_all_dead = (flags & 1) != 0, is_us_new = (flags & 2) != 0, is_eu_new = (flags & 4) != 0;
+    const wire::RegionHealthVote vote{"office", kDead,
+                                      (flags & 8) != 0 ? "no answer: Connection refused" : "no answer"};
+    std::vector<wire::RegionHealthVerdict> verdicts = {{"eu", kDead, {}, 0, {vote}},
+                                                       {"us", kDead, {}, 0, {vote}}};
+    verdicts[0].is_new = is_eu_new;
+    verdicts[1].is_new = is_us_new;
+    SilentRegionFallback fallback;
+    fallback.update(verdicts, are_all_dead, 0);
+    fallback.apply({"eu", "us"}, verdicts);
+    EXPECT_EQ(verdicts[0].state, are_all_dead && is_us_new && !is_eu_new ? kIll : kDead) << flags;
+    EXPECT_EQ(verdicts[1].state, are_all_dead && is_eu_new && !is_us_new ? kIll : kDead) << flags;
+  }
+}
+
 }  // namespace
 }  // namespace meridian::verdicts
