@@ -186,7 +186,7 @@ def test_the_ramp_after_an_outage_that_the_leader_missed_is_shown_and_survives_a
     # Two more steps outlast the last heartbeat of the old process.
     restarted = ramp()
     until(lambda: ramp().get("percent", 100) >= restarted.get("percent", 0) + 20)
-    assert ramp().get("until_ms") == before["until_ms"]
+    assert ramp().get("until_ms") == before["until_ms"], log.read_text() + meridian(fleet, "log", "--kind", "verdict")
 
 
 def test_name_server_that_missed_a_configuration_leaves_its_dead_address(world, tmp_path, monkeypatch):  # noqa: F811
