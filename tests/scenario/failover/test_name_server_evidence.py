@@ -178,7 +178,9 @@ def test_the_ramp_after_an_outage_that_the_leader_missed_is_shown_and_survives_a
     def ramp():
         return json.loads(meridian(fleet, "--output", "json", "why", "eu"))["now"].get("ramp", {})
 
-    until(ramp)
+    # While the name server is silent, `why` shows the leader's map, which has a ramp if the edge was slow to start.
+    earliest_end_ms = time.time() * 1000 + 9 * 5000
+    until(lambda: ramp().get("until_ms", 0) > earliest_end_ms)
     before = ramp()
     assert fleet.say("fault dns-restart us") == ["ok"]
     log = fleet.state / "ns1" / "log"
