@@ -7,6 +7,17 @@
 #include "lib/health/fault_reasons.h"
 
 namespace meridian::health {
+namespace {
+
+// A fault ranks by what it covers before it ranks by how bad it is there.
+ServiceRank rank_fault(const wire::AddressFault& fault) {
+  if (fault.state == wire::AddressFaultState::kDraining) return ServiceRank::kDraining;
+  if (fault.site.empty() && fault.port == kCleartextPort) return ServiceRank::kImpaired;
+  if (fault.state == wire::AddressFaultState::kDead) return ServiceRank::kDead;
+  return fault.site.empty() ? ServiceRank::kFailing : ServiceRank::kSiteFailing;
+}
+
+}  // namespace
 
 ServiceRank rank_address(wire::RegionHealthState region, std::span<const wire::AddressFault> faults,
                          std::string_view address, std::string_view site) {
@@ -15,11 +26,7 @@ ServiceRank rank_address(wire::RegionHealthState region, std::span<const wire::A
       region == wire::RegionHealthState::kIll ? ServiceRank::kRegionIll : ServiceRank::kServing;
   for (const wire::AddressFault& fault : faults) {
     if (fault.address != address || (!fault.site.empty() && fault.site != site)) continue;
-    if (fault.state == wire::AddressFaultState::kDead) return ServiceRank::kDead;
-    rank = std::max(rank, fault.state == wire::AddressFaultState::kDraining ? ServiceRank::kDraining
-                          : !fault.site.empty()                             ? ServiceRank::kSiteFailing
-                          : fault.port == kCleartextPort                    ? ServiceRank::kImpaired
-                                                                            : ServiceRank::kFailing);
+    rank = std::max(rank, rank_fault(fault));
   }
   return rank;
 }
@@ -37,11 +44,8 @@ bool is_planned(const wire::RegionHealthVerdict& verdict) {
 }
 
 void keep_worst_faults(std::vector<wire::AddressFault>& faults) {
-  const auto rank = [](const wire::AddressFault& each) {
-    return rank_address(wire::RegionHealthState::kUp, {&each, 1}, each.address, each.site);
-  };
   const auto target = [](const wire::AddressFault& each) { return std::tie(each.site, each.address); };
-  std::ranges::stable_sort(faults, std::greater(), rank);
+  std::ranges::stable_sort(faults, std::greater(), rank_fault);
   std::ranges::stable_sort(faults, {}, target);
   const auto is_same = [&](const auto& a, const auto& b) { return target(a) == target(b); };
   faults.erase(std::unique(faults.begin(), faults.end(), is_same), faults.end());

@@ -60,6 +60,17 @@ TEST(ServiceRank, AVerdictKeepsTheWorstFaultOfAnAddressInAnyOrder) {
   }
 }
 
+TEST(ServiceRank, AnyFaultOfTheCleartextPortAloneRanksAboveErrorsOfTheSite) {
+  using enum wire::AddressFaultState;
+  const auto rank = [](const wire::AddressFault& fault) {
+    return rank_address(wire::RegionHealthState::kUp, {&fault, 1}, "a", "shop");
+  };
+  for (const wire::AddressFaultState state : {kFailing, kDead}) {
+    EXPECT_LT(rank({"a", "", state, "", kCleartextPort}), rank({"a", "", kFailing}));
+    EXPECT_LT(rank({"a", "", state, "", kCleartextPort}), rank({"a", "shop", kFailing}));
+  }
+}
+
 TEST(RegionPaths, APortIsSuspectOnlyIfItHasAnsweredAndNoAddressIsSteady) {
   ProbeState open{HealthCheckRules()}, closed = open, never_open = open;
   for (int i = 0; i < 20; ++i) {
