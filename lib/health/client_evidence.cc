@@ -39,11 +39,12 @@ void ClientEvidence::record(const ClientTraffic& totals, bool is_incident) {
   relayed_seconds_left_ = totals.relay_answers > last.relay_answers ? kRelayEvidenceSeconds
                           : failed > 0                              ? 0
                                                                     : std::max(relayed_seconds_left_ - 1, 0);
-  const bool fetches_fail = totals.origin_answers == last.origin_answers &&
-                            (failed_fetch_seconds_ > 0 || totals.origin_failures > last.origin_failures);
+  // A relay replaces the origins of an edge that they do not admit.
+  const bool is_answered = totals.origin_answers > last.origin_answers || relayed_seconds_left_ > 0;
+  const bool fetches_fail =
+      !is_answered && (failed_fetch_seconds_ > 0 || totals.origin_failures > last.origin_failures);
   failed_fetch_seconds_ = fetches_fail ? std::min(failed_fetch_seconds_ + 1, kOldFailureSeconds) : 0;
   if (!is_incident || !fetches_fail) is_fetch_failure_new_ = failed_fetch_seconds_ < kOldFailureSeconds;
-  was_failure_relayed_ = fetches_fail && (was_failure_relayed_ || relayed_seconds_left_ > 0);
   if (is_incident != is_incident_) {
     is_incident_ = is_incident;
     // The first probe fails a few seconds after the fault.

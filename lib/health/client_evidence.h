@@ -73,9 +73,9 @@ class ClientEvidence {
   bool have_fetches_failed() const {
     return do_misses_hang() || (is_incident_ && failed_fetch_seconds_ >= 2 && is_fetch_failure_new_);
   }
-  // Returns true if all fetches failed well before the incident, and no relay could help. The origins then
-  // say nothing about this network.
-  bool were_origins_down() const { return is_incident_ && !is_fetch_failure_new_ && !was_failure_relayed_; }
+  // Returns true if all fetches failed well before the incident. The origins then say nothing about this
+  // network.
+  bool were_origins_down() const { return is_incident_ && !is_fetch_failure_new_; }
   // Returns true if a relay has answered recently, and no request has failed since. An answer is only the
   // head of a response, so hanging misses outweigh it.
   bool is_served_by_relays() const { return relayed_seconds_left_ > 0 && !do_misses_hang(); }
@@ -102,7 +102,6 @@ class ClientEvidence {
   int failing_seconds_ = 0;       // with failed requests, since the last success
   int relayed_seconds_left_ = 0;
   bool is_fetch_failure_new_ = true;
-  bool was_failure_relayed_ = false;  // since the first failure that no answer has followed
   bool is_incident_ = false;
 };
 

@@ -11,6 +11,7 @@
 #include <span>
 
 #include "lib/base/logger.h"
+#include "tests/health/faults/degraded_schedule.h"
 #include "tests/health/faults/expected_doubts.h"
 #include "tests/health/faults/ground_truth.h"
 #include "tests/health/faults/simulation.h"
@@ -180,6 +181,7 @@ std::optional<SearchOptions> parse_options(std::span<char*> arguments) {
       {"--origin-black-hole", draw_origin_black_hole_schedule},
       {"--edges", draw_edge_schedule},
       {"--drained", draw_drained_schedule},
+      {"--degraded", draw_degraded_schedule},
       {"--balancers", draw_balancer_schedule},
       {"--new-connections", draw_new_connections_schedule},
       {"--flapping", draw_flapping_schedule},
@@ -227,6 +229,13 @@ TEST(GeneratedFaults, EdgesWithoutALeaderYieldWhenDnsDoes) {
 
 TEST(GeneratedFaults, ADrainedRegionIsALastResortAndIsReportedAsOne) {
   EXPECT_EQ(search({.schedules = test::rounds(60), .draw = draw_drained_schedule}), 0U);
+}
+
+TEST(GeneratedFaults, ADegradedFleetStillFailsOver) {
+  EXPECT_EQ(search({.schedules = test::rounds(30), .draw = draw_degraded_schedule}), 0U);
+  // An edge that fetches through relays loses them. A region without origins must not win over a lossy port.
+  for (const std::uint64_t seed : {950'001'159U, 770'006'618U})
+    EXPECT_EQ(search({.from = seed, .schedules = 1}), 0U);
 }
 
 TEST(GeneratedFaults, ClientsLeaveALoadBalancerWithoutEdges) {
