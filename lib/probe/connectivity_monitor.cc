@@ -153,20 +153,24 @@ bool is_one_location_lost(const OriginReachabilityCheck& check, ProbedRegions re
          });
 }
 
-// Returns the number of regions whose probes fail, or 0 if enough others answer to prove the observer's
-// network.
-int count_unexplained_failures(ProbedRegions regions, health::AddressFamily unusable) {
-  constexpr int kEnoughRegions = 3;
+// The numbers of regions whose probes pass on all ports and families, and of those whose probes do not.
+struct RegionCounts {
   int steady = 0, troubled = 0;
+  // Enough steady regions prove the observer's network without the origins.
+  int unexplained_failures() const { return steady < 3 ? troubled : 0; }
+};
+
+RegionCounts count_regions(ProbedRegions regions, health::AddressFamily unusable) {
+  RegionCounts counts;
   for (const health::RegionProbeResults& region : regions) {
     const health::RegionPaths paths = health::summarize_paths(region, unusable);
     wire::PathState worst = std::ranges::max(paths.best);
     for (const wire::PortPaths& port : paths.worse_ports)
       worst = std::max(worst, std::ranges::max(port.paths));
-    steady += worst == wire::PathState::kSteady ? 1 : 0;
-    troubled += worst > wire::PathState::kSteady ? 1 : 0;
+    counts.steady += worst == wire::PathState::kSteady ? 1 : 0;
+    counts.troubled += worst > wire::PathState::kSteady ? 1 : 0;
   }
-  return steady < kEnoughRegions ? troubled : 0;
+  return counts;
 }
 
 }  // namespace
@@ -189,7 +193,8 @@ void ConnectivityMonitor::update() {
   timer_.arm(1000 / kTicksPerSecond);
   const Regions regions = parts_.probe_results();
   const bool is_full_second = ++ticks_ % kTicksPerSecond == 0;
-  const int failures = count_unexplained_failures(regions, unusable_family(regions));
+  const RegionCounts counts = count_regions(regions, unusable_family(regions));
+  const int failures = counts.unexplained_failures();
   if (failures > std::exchange(failures_, failures)) new_failure_tick_ = ticks_;
   if (failures > 0) {
     if (ticks_ >= incident_end_tick_) {
@@ -201,8 +206,10 @@ void ConnectivityMonitor::update() {
   const bool is_incident = ticks_ < incident_end_tick_;
   if (!regions.empty()) origins_.discover_if_due();
   const std::int64_t age_ticks = ticks_ - new_failure_tick_;
+  // The probes of another region carry large packets too. A name server may also probe its own region.
+  const bool do_large_packets_pass = counts.steady > (parts_.client_traffic ? 0 : 1);
   if (is_incident && (is_full_second || age_ticks < kFastCheckTicks))
-    origins_.check((age_ticks < kPaddingTicks || age_ticks % kPaddingTicks == 0) &&
+    origins_.check((age_ticks < kPaddingTicks || age_ticks % kPaddingTicks == 0) && !do_large_packets_pass &&
                    may_lose_large_packets(regions));
   const std::optional<bool> reached_origin = reaches_origin_;
   const health::ClientTraffic traffic =
