@@ -12,7 +12,7 @@ constexpr auto kImpairmentRules = [] {
   using enum ImpairmentRule::Test;
   constexpr double kThreeDaysS = 3 * 86'400;
   return std::to_array<ImpairmentRule>({
-      {"meridian_edge_connections_without_descriptor_total", kRises, 0, "", 15, "descriptors",
+      {"meridian_edge_connections_without_descriptor_total", kRises, 0, "", 0, "descriptors",
        kNoDescriptorsCause, true},
       {"process_open_fds", kAbove, 0.8, "process_max_fds", 15, "descriptors",
        "over 80 % of the file descriptors are in use; raise LimitNOFILE"},

@@ -33,6 +33,13 @@ TEST(ImpairmentDetector, LostLinesLastUntilLinesAreWritten) {
   EXPECT_EQ(count_after(30, 10), 0U);
 }
 
+TEST(ImpairmentDetector, AClientWithoutADescriptorCountsAtOnce) {
+  ImpairmentDetector detector;
+  detector.evaluate({{"meridian_edge_connections_without_descriptor_total", 1}}, 0);
+  ASSERT_EQ(detector.impairments().size(), 1U);
+  EXPECT_TRUE(detector.impairments().front()->refuses_clients);
+}
+
 TEST(ImpairmentDetector, FailedHandshakesCountWhileTheyOutnumberRequests) {
   ImpairmentDetector detector;
   double all_failed = 0, all_requests = 0;
