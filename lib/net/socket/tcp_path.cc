@@ -67,7 +67,8 @@ TcpSegmentCounts tcp_segment_counts(int socket) {
 std::string describe_lost_packets(int socket) {
   const ExtendedTcpInfo info = extended_tcp_info(socket);
   const bool has_lost = info.retransmits > 0 || info.rcv_ooopack > 0 || info.is_blocked_locally();
-  return has_lost ? "the connection opened, but then lost packets, perhaps only large ones: " : "";
+  // The text is short, because name servers pass on only 120 bytes of a reason.
+  return has_lost ? "lost packets, perhaps in an MTU black hole: " : "";
 }
 
 std::uint64_t tcp_bytes_acked(int socket) { return extended_tcp_info(socket).bytes_acked; }

@@ -69,7 +69,7 @@ def test_the_evidence_names_a_loss_of_large_packets(start_lab, options):
 
     until(lambda: "eu is up" in evidence())
     assert lab.say(f"fault direction=in,port={443 if options else 80},larger-than=1280 eu") == ["ok"]
-    until(lambda: "but then lost packets" in evidence())
+    until(lambda: "lost packets, perhaps in an MTU black hole" in evidence())
 
 
 @pytest.mark.long
