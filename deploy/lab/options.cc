@@ -72,6 +72,7 @@ void add_options(CLI::App& app, Flags& flags) {
                      "folder for configurations, logs and data; the lab empties it at its start")
           ->type_name("DIR")
           ->capture_default_str(),
+      app.add_flag("--remove-state", flags.plan.removes_state, "remove that folder when the lab ends"),
       app.add_option("--bin", flags.plan.programs,
                      "folder of the other programs; default: that of meridian-lab")
           ->type_name("DIR"),

@@ -20,6 +20,7 @@ struct LabOptions {
   std::string site;                  // the only site of `fleet` to serve; empty means all sites
   bool https = false;
   std::string state = "/run/meridian-lab";
+  bool removes_state = false;
   std::string programs;  // directory of the other Meridian programs; empty means this program's directory
   bool only_checks = false;
 };

@@ -44,10 +44,12 @@ class ScopedSignalUnblock {
   sigset_t ends_{};
 };
 
-Result<void> run(const LabLayout& layout, const LabPaths& folders) {
+// Sets `owns_state` once the state folder is known to hold only this lab's files.
+Result<void> run(const LabLayout& layout, const LabPaths& folders, bool& owns_state) {
   auto programs = ChildProcesses::create();
   if (!programs) return Failure(programs.error());
   if (auto prepared = prepare_state_folder(folders.state); !prepared) return prepared;
+  owns_state = true;
   const Result<std::vector<LabNetwork>> networks = LabNetwork::create_all(layout.network_names);
   if (!networks) return Failure(networks.error());
   if (!std::all_of(networks->begin(), networks->end(),
@@ -102,7 +104,9 @@ int run_lab(const LabOptions& plan) {
   // Keep the lab's files private, because they include tokens and keys.
   umask(077);
   setenv("MERIDIAN_LOGIN", folders.login_file().c_str(), 1);
-  const Result<void> done = run(*layout, folders);
+  bool owns_state = false;
+  const Result<void> done = run(*layout, folders, owns_state);
+  if (plan.removes_state && owns_state) fs::remove_all(folders.state, error);
   return done ? 0 : refuse_world(done.error().context);
 }
 
