@@ -5,14 +5,13 @@
 #include "control-plane/drill/analysis/evidence.h"
 #include "control-plane/drill/environment/cpu_pressure.h"
 #include "control-plane/drill/environment/lab_process.h"
+#include "control-plane/drill/report/drill_conditions.h"
 #include "control-plane/drill/report/progress.h"
 #include "control-plane/drill/scenario.h"
 #include "lib/base/bounded_file.h"
 
 namespace meridian::drill {
 namespace {
-
-constexpr std::string_view kWithoutEffect = "a fault lacked its full effect";
 
 Failure refused(std::string why) { return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(why)); }
 
@@ -125,24 +124,14 @@ Result<http::ServerEndpoint> server_at(const std::string& url) {
   return http::parse_server_url(url, std::move(tls));
 }
 
-// Returns why a run in which the limit held does not show that it holds for the fault, or "".
-std::string_view why_untested(const DrillLimitResult& limit, const DrillReportData& report,
-                              bool is_cut_short) {
-  if (is_cut_short) return "the drill was interrupted";
-  if (!report.diagnosis) return {};
-  const FaultEvidence& evidence = report.diagnosis->evidence;
-  if (!evidence.lab_warnings.empty()) return kWithoutEffect;
-  // A blackout that only the end of the fault has ended could have lasted for any time.
-  const bool is_blackout = limit.limit_key == "blackout" || limit.limit_key == "new.blackout";
-  return is_blackout && !evidence.has_recovered ? "requests still failed when the fault ended" : "";
-}
-
 Result<DrillResult> run_and_report(const DrillScenario& scene, const DrillOptions& plan,
                                    const ApiClientFactory& open_fleet, bool has_colours) {
   const CpuPressure pressure;
   Result<DrillObservations> seen = run_drill_scenario(scene, plan, open_fleet);
   if (!seen) return Failure(seen.error());
   DrillReportData report = make_drill_report(scene.world, seen->record, std::move(seen->report_inputs));
+  DrillConditions conditions{.timeout_ms = plan.timeout_ms,
+                             .was_cut_short = seen->was_interrupted && scene.runs_in_lab()};
   if (scene.setup && seen->record.fault_us != INT64_MAX) {
     FaultEvidence evidence = collect_evidence(scene.world, seen->record, report.events);
     evidence.limit_us = max_failover_time_ms(*scene.setup, scene.fault, plan.timeout_ms) * 1000;
@@ -155,23 +144,15 @@ Result<DrillResult> run_and_report(const DrillScenario& scene, const DrillOption
         {evidence.limit_us, plan.timeout_ms * 1000, has_unaffected_name_server(*scene.setup, seen->record)});
     report.diagnosis = diagnose_failures(*scene.setup, std::move(evidence));
     report.notes.insert(report.notes.end(), scene.setup->notes.begin(), scene.setup->notes.end());
-    if (pressure.is_overloaded())
-      report.notes.emplace_back(
-          "Lab: this machine was overloaded, which can cause slow answers and needless failovers.");
+    conditions.unsettled_regions = std::move(seen->unsettled_regions);
+    conditions.was_overloaded = pressure.is_overloaded();
+    if (scene.setup->sites > 1) conditions.only_site = scene.setup->site;
   }
   DrillResult outcome;
-  if (report.diagnosis && !report.diagnosis->evidence.lab_warnings.empty())
-    outcome.why_incomplete = kWithoutEffect;
-  for (DrillLimitResult& finding : report.budget_checks) {
-    if (finding.is_exceeded) {
+  outcome.why_incomplete = qualify_report(conditions, report);
+  for (const DrillLimitResult& finding : report.budget_checks) {
+    if (finding.is_exceeded)
       outcome.exceeded_limits.push_back(finding.limit_key + ": " + finding.result_text);
-    } else if (const std::string_view why =
-                   why_untested(finding, report, seen->was_interrupted && scene.runs_in_lab());
-               !why.empty()) {
-      finding.is_unproven = true;
-      finding.result_text.append("; ").append(why);
-      outcome.why_incomplete = why;
-    }
   }
   outcome.text = to_text(report, has_colours);
   outcome.json = to_json(report);

@@ -1,5 +1,6 @@
 #include "control-plane/drill/scenario.h"
 
+#include <algorithm>
 #include <csignal>
 
 #include "control-plane/drill/environment/drain_safety_monitor.h"
@@ -107,7 +108,16 @@ Result<DrillObservations> run_drill_scenario(const DrillScenario& scenario, cons
       if (kinds) observations.problems = *kinds;
     });
   });
-  if (scenario.runs_in_lab() && fleet) read_votes.arm(pace.before_ms + pace.for_ms * 4 / 5);
+  Timer read_baseline(**loop, [&] {
+    fleet->run_async(&fetch_unsettled_regions,
+                     [&observations](const Result<std::vector<std::string>>& found) {
+                       if (found) observations.unsettled_regions = *found;
+                     });
+  });
+  if (scenario.runs_in_lab() && fleet) {
+    read_baseline.arm(std::max(pace.before_ms - kSecondMs, pace.before_ms / 2));
+    read_votes.arm(pace.before_ms + pace.for_ms * 4 / 5);
+  }
   if (const Result<void> done = drill->run(); !done) return Failure(done.error());
   observations.report_inputs.events = drill->take_timeline_events();
   observations.report_inputs.notes = drill->take_report_notes();

@@ -41,6 +41,7 @@ struct DrillObservations {
   std::map<std::string, std::optional<wire::RegionHealthVerdict>> verdicts;
   std::vector<std::string> problems;  // see FaultEvidence::problems
   std::vector<std::string> lab_warnings;
+  std::vector<std::string> unsettled_regions;  // just before the fault; see fetch_unsettled_regions()
   bool was_interrupted = false;
 };
 

@@ -122,7 +122,8 @@ void SteeringRoutes::drain_region(const ApiRequest& request) {
     if (carried) return append_drain_entry(request, drain);
     request.respond(problem_response(
         409, "no-room",
-        carried.error().context + ". To drain it anyway, use --force, in the API \"force\": true."));
+        carried.error().context +
+            ". To drain it anyway, use `region drain --force`, in the API \"force\": true."));
   });
 }
 

@@ -108,7 +108,10 @@ Result<DrillResult> run_all_drills(const DrillOptions& plan, bool has_colours) {
   }
   const std::size_t open = overview.count_trials_with_grade(TrialGrade::kInconclusive) +
                            overview.count_trials_with_grade(TrialGrade::kNotRun);
-  if (open > 0) outcome.why_incomplete = format_count_with_noun(open, "failure") + " without a result";
+  if (open > 0)
+    outcome.why_incomplete = format_count_with_noun(open, "failure") + " without a result";
+  else if (overview.count_passes_without_effect() == overview.trials.size())
+    outcome.why_incomplete = "no failure had its full effect";
   return outcome;
 }
 

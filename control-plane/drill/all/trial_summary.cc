@@ -33,6 +33,12 @@ std::size_t TrialSummary::count_trials_with_grade(TrialGrade grade) const {
       trials.begin(), trials.end(), [&](const FailureTrial& each) { return each.grade == grade; }));
 }
 
+std::size_t TrialSummary::count_passes_without_effect() const {
+  return static_cast<std::size_t>(std::ranges::count_if(trials, [](const FailureTrial& each) {
+    return each.grade == TrialGrade::kPassed && std::ranges::any_of(each.diagnosis.causes, is_without_effect);
+  }));
+}
+
 std::array<std::string, kTrialColumns.size()> trial_row_cells(const FailureTrial& trial) {
   const std::string result(name_of(trial.grade));
   if (!trial.is_conclusive()) return {trial.name(), result, "?", "?", "?", "-", "-"};
@@ -102,12 +108,8 @@ std::string summary_headline(const TrialSummary& summary) {
     if (summary.count_trials_with_grade(grade) > 0)
       text += std::string(" ") + words + format_count(summary.count_trials_with_grade(grade)) + ".";
   };
-  const auto idle =
-      static_cast<std::uint64_t>(std::ranges::count_if(summary.trials, [](const FailureTrial& each) {
-        return each.grade == TrialGrade::kPassed &&
-               std::ranges::any_of(each.diagnosis.causes, is_without_effect);
-      }));
-  if (idle > 0) text += " In " + format_count(idle) + " of them, a fault lacked its full effect.";
+  if (const std::size_t idle = summary.count_passes_without_effect(); idle > 0)
+    text += " In " + format_count(idle) + " of them, a fault lacked its full effect.";
   add(TrialGrade::kFailed, "Over budget: ");
   add(TrialGrade::kInconclusive, "Not judged: ");
   add(TrialGrade::kNotRun, "Not run, because of an interrupt: ");

@@ -17,6 +17,7 @@ struct TrialSummary {
   std::optional<std::uint64_t> seed = std::nullopt;  // set if the failures were drawn
 
   std::size_t count_trials_with_grade(TrialGrade grade) const;
+  std::size_t count_passes_without_effect() const;
 };
 
 // Column headings of the result table. trial_row_cells() returns a trial's row in the same order.

@@ -95,7 +95,7 @@ class CauseFinder {
 
   std::optional<FailureCause> harmful_move() const {
     if (evidence_.findings.harmful_move.empty()) return std::nullopt;
-    return FailureCause{"worse than no failover", evidence_.findings.harmful_move, "observe",
+    return FailureCause{kHarmfulMoveLabel, evidence_.findings.harmful_move, "observe",
                         "Add an observer in another location: a region, or a node with `observe`.", true};
   }
 
@@ -113,7 +113,7 @@ class CauseFinder {
     if (lost_.empty() || (lost_.size() > 1 && lost_.size() == setup_.regions.size()) || sites.empty() ||
         (lost_ == RegionNames{name_} && sites == std::vector{setup_.site}))
       return std::nullopt;
-    return FailureCause{"sites without a region", setup_.describe_sites_without(lost_), "serve_from",
+    return FailureCause{kSitesWithoutRegionLabel, setup_.describe_sites_without(lost_), "serve_from",
                         "Let another region serve them: see `serve_from` and `regions`.", true};
   }
 
@@ -126,7 +126,7 @@ class CauseFinder {
     const std::string more =
         sites.size() > 1 ? " and of " + format_count_with_noun(sites.size() - 1, "other site") : "";
     return FailureCause{
-        "sites without an origin",
+        kSitesWithoutOriginLabel,
         "Every origin of " + *sites.begin() + more + " is in " + join_region_names(lost) + ".", "origins",
         "Add an origin in another region to `origins`.", true};
   }
@@ -240,7 +240,8 @@ std::optional<FailureCause> detect_too_few_health_observers(const LabDeployment&
 std::vector<std::string> format_failure_causes(const DrillDiagnosis& diagnosis) {
   std::vector<std::string> lines;
   lines.reserve(diagnosis.causes.size());
-  for (const FailureCause& cause : diagnosis.causes) lines.push_back(cause.why + " " + cause.fix);
+  for (const FailureCause& cause : diagnosis.causes)
+    lines.push_back(cause.fix.empty() ? cause.why : cause.why + " " + cause.fix);
   return lines;
 }
 

@@ -67,8 +67,12 @@ struct FaultEvidence {
   const std::string& failing_region() const { return further_cause ? further_cause->region : region; }
 };
 
-// The label of the cause for ClientOracleFindings::missed_move.
+// The labels of the causes for ClientOracleFindings.
+inline constexpr const char* kHarmfulMoveLabel = "worse than no failover";
 inline constexpr const char* kMissedMoveLabel = "another region could serve";
+// The labels of the causes that concern other sites than the drilled one.
+inline constexpr const char* kSitesWithoutRegionLabel = "sites without a region";
+inline constexpr const char* kSitesWithoutOriginLabel = "sites without an origin";
 // The label of the causes for FaultEvidence::lab_warnings.
 inline constexpr const char* kNoEffectLabel = "fault without effect";
 

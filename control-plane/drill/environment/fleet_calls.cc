@@ -77,6 +77,24 @@ Result<std::vector<std::string>> fetch_problem_kinds(const ApiRequestFn& call_ap
   return std::vector(kinds.begin(), kinds.end());
 }
 
+Result<std::vector<std::string>> fetch_unsettled_regions(const ApiRequestFn& call_api) {
+  const Result<wire::Json> answer = call_api("GET", "/v1/regions", "");
+  if (!answer) return Failure(answer.error());
+  std::vector<std::string> phrases;
+  for (const wire::Json& region : json_array_items(&*answer, "regions")) {
+    const std::string name = json_field_text(&region, "region"), state = json_field_text(&region, "state");
+    if (state == "ill" || state == "dead")
+      phrases.push_back(name + " was " + state);
+    else if (!json_array_items(&region, "faults").empty())
+      phrases.push_back(name + " had a failing address");
+    else if (region.find("drain") != nullptr)
+      phrases.push_back(name + " was drained");
+    else if (region.find("ramp") != nullptr)
+      phrases.push_back("the clients of " + name + " were still returning");
+  }
+  return phrases;
+}
+
 Result<std::vector<wire::Json>> fetch_edges(const ApiRequestFn& call_api) {
   std::vector<wire::Json> edges;
   std::string target = "/v1/edges";

@@ -32,6 +32,9 @@ std::span<const wire::Json> json_array_items(const wire::Json* json, std::string
 // Fetches the kinds of the fleet's open problems, sorted and without repetitions.
 [[nodiscard]] Result<std::vector<std::string>> fetch_problem_kinds(const ApiRequestFn& call_api);
 
+// Fetches a phrase for each region that does not serve its usual clients, such as "ap was ill".
+[[nodiscard]] Result<std::vector<std::string>> fetch_unsettled_regions(const ApiRequestFn& call_api);
+
 // Fetches all edges of the fleet, with their latest reports.
 [[nodiscard]] Result<std::vector<wire::Json>> fetch_edges(const ApiRequestFn& call_api);
 

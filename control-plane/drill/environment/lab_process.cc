@@ -14,8 +14,16 @@
 namespace meridian::drill {
 namespace {
 
-Failure no_lab(const std::string& why) {
-  return fail(ErrorCode::kIo, ErrorSource::kOperator, "the lab did not start: " + why);
+Failure no_lab(const std::string& why, ErrorCode code = ErrorCode::kIo) {
+  return fail(code, ErrorSource::kOperator, "the lab did not start: " + why);
+}
+
+// Waits for the lab to exit, and returns true if it has rejected its options or files.
+bool has_rejected_input(pid_t lab) {
+  constexpr int kUsageStatus = 2;
+  siginfo_t info{};
+  return ::waitid(P_PID, static_cast<id_t>(lab), &info, WEXITED | WNOWAIT) == 0 &&
+         info.si_code == CLD_EXITED && info.si_status == kUsageStatus;
 }
 
 // Returns the meridian-lab next to this executable, or else the bare name for a PATH lookup.
@@ -65,8 +73,9 @@ Result<std::unique_ptr<LabProcess>> LabProcess::start(const LabOptions& options)
   lab->output_ = output[0];
   {
     const OwnedDescriptor its_output(output[1]);
-    const Result<pid_t> pid = spawn_process(append_lab_arguments({lab_program(), "--state", folder}, options),
-                                            its_input.get(), its_output.get(), lab->errors_.fd());
+    const Result<pid_t> pid =
+        spawn_process(append_lab_arguments({lab_program(), "--state", folder, "--remove-state"}, options),
+                      its_input.get(), its_output.get(), lab->errors_.fd());
     if (!pid) return no_lab(pid.error().context + "; is the package meridian-lab installed?");
     lab->pid_ = *pid;
   }
@@ -80,7 +89,10 @@ Result<void> LabProcess::wait_until_ready() const {
   while (true) {
     const ssize_t got = ::read(output_, buffer, sizeof buffer);
     if (got < 0 && errno == EINTR) continue;
-    if (got <= 0) return no_lab(stderr_text().empty() ? "meridian-lab has exited" : stderr_text());
+    if (got <= 0) {
+      const ErrorCode code = got == 0 && has_rejected_input(pid_) ? ErrorCode::kInvalid : ErrorCode::kIo;
+      return no_lab(stderr_text().empty() ? "meridian-lab has exited" : stderr_text(), code);
+    }
     output_text.append(buffer, static_cast<std::size_t>(got));
     if (output_text.starts_with("ready\n") || output_text.find("\nready\n") != std::string::npos) return {};
   }

@@ -18,8 +18,9 @@ std::vector<std::string> append_lab_arguments(std::vector<std::string> words, co
 // them.
 [[nodiscard]] Result<void> check_geo_files(const LabOptions& options);
 
-// Runs meridian-lab as a child process with a temporary folder, for one drill. The lab exits when its
-// standard input closes, which happens when this object is destroyed or this program is killed.
+// Runs meridian-lab as a child process with a temporary folder, for one drill. The lab removes the folder and
+// exits when its standard input closes, which happens when this object is destroyed or this program is
+// killed.
 class LabProcess {
  public:
   // Starts the lab and blocks until all its regions respond. An error includes the lab's own message.

@@ -62,6 +62,7 @@ struct DrillReportData {
   std::vector<RegionTrafficByPhase> regions;    // per-region traffic from the edges' reports; empty for labs
   std::vector<DrillLimitResult> budget_checks;  // results of the budget checks
   std::vector<std::string> notes;               // limitations and failures of the drill itself
+  std::vector<std::string> warnings;            // what the reader must know before any figure
 
   // Causes of the failures; only for lab drills, and not set by make_drill_report().
   std::optional<DrillDiagnosis> diagnosis;

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <iterator>
 
 #include "control-plane/drill/report/number_format.h"
 #include "control-plane/drill/report/report.h"
@@ -88,8 +87,7 @@ std::vector<std::string> summary_sentences(const DrillReportData& report) {
   const std::int64_t until_us = std::min(record.heal_us, record.end_us);
   std::vector<std::string> sentences = {report.region() + " " + record.describe_faults() + " for " +
                                         format_duration_us(until_us - record.fault_us) + "."};
-  if (report.diagnosis)
-    std::ranges::copy(report.diagnosis->evidence.lab_warnings, std::back_inserter(sentences));
+  sentences.append_range(report.warnings);
   const ClientImpactStats& all = report.all;
   if (all.failed_requests() == 0) {
     sentences.push_back("None of " + format_count_with_noun(all.failure_rate_denominator(), "request") +

@@ -7,7 +7,7 @@ import signal
 import subprocess
 
 import pytest
-from conftest import PATIENCE_S, SOAK, binary
+from conftest import PATIENCE_S, SOAK, binary, in_time
 from mmdb_files import geoip2, mmdb
 from small_lab import HOST, SmallLab
 from test_meridian_cli import meridian  # noqa: F401  (fixture)
@@ -190,6 +190,7 @@ def test_a_world_of_its_own(meridian, tmp_path):  # noqa: F811
     (tmp_path / "world.yaml").write_text(WORLD)
     done = meridian("--output", "json", "drill", "region", "eu", "--kind", "kill", "--world", tmp_path / "world.yaml", "--before", "3s",
                     "--for", "2s", "--after", "1s")
+    in_time("was overloaded" not in done.stderr, done.stderr)
     assert done.returncode == 0, done.stderr
     report = json.loads(done.stdout)
     assert [note for note in report["notes"] if not note.startswith("Lab: ")] == []

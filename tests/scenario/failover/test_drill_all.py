@@ -2,14 +2,16 @@
 
 import json
 import os
+import pathlib
 import re
 import shlex
 import shutil
 import signal
 import subprocess
+import tempfile
 
 import pytest
-from conftest import PATIENCE_S, binary, in_time
+from conftest import PATIENCE_S, binary, in_time, until
 from reader import section
 
 needs_lab = pytest.mark.skipif(os.geteuid() != 0 or not os.path.exists("/dev/net/tun") or not shutil.which("unbound"),
@@ -84,7 +86,7 @@ def drill_region(folder, fleet, *arguments, status=0):
     (folder / "fleet.yaml").write_text(fleet)
     done = subprocess.run([binary("meridian"), "drill", "region", *arguments, "--fleet", folder / "fleet.yaml", "--before", "4s", "--after", "1s",
                            "--json", folder / "report.json"], capture_output=True, text=True, timeout=6 * PATIENCE_S)
-    in_time("not ready for a drill" not in done.stderr, done.stderr)
+    in_time("not ready for a drill" not in done.stderr and "was overloaded" not in done.stderr, done.stderr)
     assert done.returncode == status, done.stderr
     return " ".join(done.stdout.split())
 
@@ -115,6 +117,25 @@ def test_a_fault_without_effect_proves_no_budget(tmp_path):
 
 
 @needs_lab
+def test_a_site_without_a_region_exceeds_the_budget(tmp_path):
+    fleet = FLAWED + '  - { name: bank, hosts: [bank.example.test], serve_from: { countries: [US] }, origins: [ { url: "http://10.0.1.5:8000" } ] }\n'
+    (tmp_path / "budget.yaml").write_text("errors: 100%\n")
+    said = drill_region(tmp_path, fleet, "us", "--kind", "kill", "--for", "1s", "--budget", tmp_path / "budget.yaml", status=6)
+    assert "The figures cover only the site shop" in said
+    assert "broken other sites Without us, 1 site would have no region: bank." in said
+
+
+@needs_lab
+@pytest.mark.parametrize("ending", [signal.SIGINT, signal.SIGKILL])
+def test_a_drill_that_ends_while_its_lab_starts_leaves_no_folder(tmp_path, ending):
+    with tempfile.TemporaryDirectory() as folder:
+        with subprocess.Popen(command(tmp_path, FLAWED), env={**os.environ, "TMPDIR": folder}, stderr=subprocess.DEVNULL) as drill:
+            until(lambda: list(pathlib.Path(folder).glob("*/control")))
+            drill.send_signal(ending)
+        until(lambda: not os.listdir(folder))
+
+
+@needs_lab
 def test_an_expired_certificate_hurts_clients_with_new_connections(tmp_path):
     said = drill_region(tmp_path, FLAWED, "us", "--kind", "expired-certificate", "--https", "--for", "8s")
     # Clients with old answers fail from the reload of the certificate to the end of the fault.
@@ -131,7 +152,7 @@ def test_only_name_server_leaves_its_region_when_that_loses_egress(tmp_path):
 
 def test_lab_that_does_not_start_is_an_error(tmp_path):
     done = drill_all(tmp_path, FLAWED.replace("capacity", "capacty"))
-    assert done.returncode == 3 and done.stdout == ""
+    assert done.returncode == 1 and done.stdout == ""
     assert "the lab did not start" in done.stderr and "capacty" in done.stderr
     done = subprocess.run([binary("meridian"), "drill", "all"], capture_output=True, text=True, timeout=PATIENCE_S)
     assert done.returncode == 1 and "--fleet" in done.stderr

@@ -107,5 +107,19 @@ TEST_F(FleetCalls, AFleetIsKnownByItsAddressesAndNames) {
   EXPECT_FALSE(topology_from_fleet(regions, edges, {"dns"}));
 }
 
+TEST_F(FleetCalls, NamesEachRegionThatLacksItsUsualClients) {
+  const auto unsettled = [this](const std::string& state, const std::string& more) {
+    api_.answers["/v1/regions"] = "{\"regions\":[" + region(state, more) + "]}";
+    return fetch_unsettled_regions(api_.ask()).value();
+  };
+  using testing::ElementsAre;
+  EXPECT_THAT(unsettled("up", R"(,"faults":[])"), ElementsAre());
+  EXPECT_THAT(unsettled("unknown", ""), ElementsAre());
+  EXPECT_THAT(unsettled("ill", R"(,"faults":[{}])"), ElementsAre("eu was ill"));
+  EXPECT_THAT(unsettled("up", R"(,"faults":[{}])"), ElementsAre("eu had a failing address"));
+  EXPECT_THAT(unsettled("up", R"(,"drain":{})"), ElementsAre("eu was drained"));
+  EXPECT_THAT(unsettled("up", R"(,"ramp":{})"), ElementsAre("the clients of eu were still returning"));
+}
+
 }  // namespace
 }  // namespace meridian::drill
