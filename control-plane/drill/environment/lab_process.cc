@@ -14,16 +14,8 @@
 namespace meridian::drill {
 namespace {
 
-Failure no_lab(const std::string& why, ErrorCode code = ErrorCode::kIo) {
-  return fail(code, ErrorSource::kOperator, "the lab did not start: " + why);
-}
-
-// Waits for the lab to exit, and returns true if it has rejected its options or files.
-bool has_rejected_input(pid_t lab) {
-  constexpr int kUsageStatus = 2;
-  siginfo_t info{};
-  return ::waitid(P_PID, static_cast<id_t>(lab), &info, WEXITED | WNOWAIT) == 0 &&
-         info.si_code == CLD_EXITED && info.si_status == kUsageStatus;
+Failure no_lab(const std::string& why) {
+  return fail(ErrorCode::kIo, ErrorSource::kOperator, "the lab did not start: " + why);
 }
 
 // Returns the meridian-lab next to this executable, or else the bare name for a PATH lookup.
@@ -89,10 +81,7 @@ Result<void> LabProcess::wait_until_ready() const {
   while (true) {
     const ssize_t got = ::read(output_, buffer, sizeof buffer);
     if (got < 0 && errno == EINTR) continue;
-    if (got <= 0) {
-      const ErrorCode code = got == 0 && has_rejected_input(pid_) ? ErrorCode::kInvalid : ErrorCode::kIo;
-      return no_lab(stderr_text().empty() ? "meridian-lab has exited" : stderr_text(), code);
-    }
+    if (got <= 0) return no_lab(stderr_text().empty() ? "meridian-lab has exited" : stderr_text());
     output_text.append(buffer, static_cast<std::size_t>(got));
     if (output_text.starts_with("ready\n") || output_text.find("\nready\n") != std::string::npos) return {};
   }

@@ -152,7 +152,7 @@ def test_only_name_server_leaves_its_region_when_that_loses_egress(tmp_path):
 
 def test_lab_that_does_not_start_is_an_error(tmp_path):
     done = drill_all(tmp_path, FLAWED.replace("capacity", "capacty"))
-    assert done.returncode == 1 and done.stdout == ""
+    assert done.returncode == 3 and done.stdout == ""
     assert "the lab did not start" in done.stderr and "capacty" in done.stderr
     done = subprocess.run([binary("meridian"), "drill", "all"], capture_output=True, text=True, timeout=PATIENCE_S)
     assert done.returncode == 1 and "--fleet" in done.stderr
