@@ -84,7 +84,7 @@ Result<std::vector<std::string>> fetch_unsettled_regions(const ApiRequestFn& cal
   for (const wire::Json& region : json_array_items(&*answer, "regions")) {
     const std::string name = json_field_text(&region, "region"), state = json_field_text(&region, "state");
     if (state == "ill" || state == "dead")
-      phrases.push_back(name + " was " + state);
+      phrases.push_back((name + " was ").append(state));
     else if (!json_array_items(&region, "faults").empty())
       phrases.push_back(name + " had a failing address");
     else if (region.find("drain") != nullptr)
