@@ -165,7 +165,14 @@ EdgeAdmissionPolicy::OrRefusal<EdgeAdmissionPolicy::Decision> EdgeAdmissionPolic
     if (edge.peer.empty() && is_own(joining.declaration.peer)) decision.edge.peer = joining.declaration.peer;
   }
   if (decision.edge == edge) return decision;
-  return validate(std::move(decision), joining.source);
+  const bool has_moved = decision.edge.peer != edge.peer;
+  OrRefusal<Decision> valid = validate(std::move(decision), joining.source);
+  if (valid || valid.error().status != 409 || !has_moved) return valid;
+  // The edge has left its old peer address in any case. If it kept that, edges that exchange their addresses
+  // would wait for each other forever.
+  Decision release{.edge = edge, .is_member = true, .refusal = std::move(valid).error()};
+  release.edge.peer.clear();
+  return release;
 }
 
 EdgeAdmissionPolicy::OrRefusal<EdgeAdmissionPolicy::Decision> EdgeAdmissionPolicy::validate(

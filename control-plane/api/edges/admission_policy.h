@@ -41,6 +41,8 @@ class EdgeAdmissionPolicy {
     AdmissionRecord admission = {};
     bool is_member = false;  // true if the edge has joined already, and only needs a certificate
     const EdgeRecord* to_evict = nullptr;  // a gone edge that must leave first, as it has the peer address
+    std::optional<ApiResponse> refusal =
+        {};  // the response once `edge` is stored, if the request still fails
   };
   template <class Value>
   using OrRefusal = std::expected<Value, ApiResponse>;
