@@ -248,7 +248,7 @@ std::string rollout_plan_json(const ClusterState& state, const ValidatedConfig& 
        {config::lost_host_warnings(before, wanted.document, requested_hosts),
         lost_address_warnings(before, wanted.document, state.membership().edges()),
         lost_drain_warnings(before, wanted.document, state.steering_state().drains()),
-        lost_name_server_warnings(before, wanted.document)}) {
+        lost_name_server_warnings(before, wanted.document), long_ttl_warnings(before, wanted.document)}) {
     for (const std::string& warning : warnings) writer.string(warning);
   }
   writer.end_array().key("changes").begin_array();

@@ -1,8 +1,11 @@
 #include "control-plane/api/configuration/lost_addresses.h"
 
 #include <algorithm>
+#include <format>
 #include <map>
+#include <utility>
 
+#include "config/schema/edge_config.h"
 #include "control-plane/api/edges/declared_address.h"
 
 namespace meridian::control {
@@ -75,6 +78,18 @@ std::vector<std::string> lost_name_server_warnings(const config::FleetConfig& be
     }
   }
   return warnings;
+}
+
+std::vector<std::string> long_ttl_warnings(const config::FleetConfig& before,
+                                           const config::FleetConfig& after) {
+  const auto ttl_s = [](const config::FleetConfig& each) { return each.steering ? each.steering->ttl_s : 0; };
+  const std::int64_t timeout_s = config::EdgeConfig().drain_timeout_ms / 1000;
+  if (!after.health || ttl_s(after) <= ttl_s(before) || std::cmp_less_equal(ttl_s(after), timeout_s))
+    return {};
+  return {
+      std::format("clients keep an address for `steering.ttl`, but a stopping edge serves them only for its "
+                  "`drain_timeout`, by default {}s; set that to {}s or more on each edge",
+                  timeout_s, ttl_s(after))};
 }
 
 }  // namespace meridian::control

@@ -24,4 +24,9 @@ std::vector<std::string> lost_drain_warnings(const config::FleetConfig& before,
 std::vector<std::string> lost_name_server_warnings(const config::FleetConfig& before,
                                                    const config::FleetConfig& after);
 
+// Returns a warning if the change lets clients keep an address for longer than a stopping edge serves by
+// default.
+std::vector<std::string> long_ttl_warnings(const config::FleetConfig& before,
+                                           const config::FleetConfig& after);
+
 }  // namespace meridian::control

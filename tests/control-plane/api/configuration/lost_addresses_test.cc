@@ -40,6 +40,19 @@ TEST(LostAddresses, AnAddressThatLeavesItsDrainBehindIsWarnedOf) {
               testing::ElementsAre(testing::HasSubstr("drained region us to na")));
 }
 
+TEST(LostAddresses, OnlyARiseOfTheTtlBeyondTheWaitOfAStoppingEdgeIsWarnedOf) {
+  const auto fleet = [](unsigned ttl_s) {
+    config::FleetConfig made;
+    made.health.emplace();
+    made.steering.emplace().ttl_s = ttl_s;
+    return made;
+  };
+  EXPECT_THAT(long_ttl_warnings({}, fleet(30)), testing::IsEmpty());
+  EXPECT_THAT(long_ttl_warnings(fleet(90), fleet(90)), testing::IsEmpty());
+  EXPECT_THAT(long_ttl_warnings(fleet(30), fleet(90)),
+              testing::ElementsAre(testing::HasSubstr("to 90s or more")));
+}
+
 TEST(LostAddresses, OnlyANameServerAddressThatLeavesTheListIsWarnedOf) {
   const auto fleet = [](const std::string& name, const std::string& ip) {
     config::FleetConfig made;
