@@ -200,7 +200,8 @@ std::vector<RegionHealth> HealthController::health_by_region() const {
   }
   const std::vector<verdicts::ObserverReport> observer_reports = this->collect_observer_reports();
   const verdicts::HealthVoteCounter poll(observer_reports, dead_regions(verdicts()),
-                                         faulty_addresses(verdicts()));
+                                         faulty_addresses(verdicts()),
+                                         hysteresis_.overloaded_regions(loop_.clock().mono_ms()));
   std::vector<RegionHealth> all;
   for (auto& [name, region] : regions) {
     region.name = name;
@@ -223,7 +224,8 @@ void HealthController::recount_health_votes() {
   const std::vector<verdicts::ObserverReport> observer_reports = this->collect_observer_reports();
   const verdicts::HealthVoteCounter::Regions dead = dead_regions(state.region_health_verdicts());
   const verdicts::HealthVoteCounter poll(observer_reports, dead,
-                                         faulty_addresses(state.region_health_verdicts()));
+                                         faulty_addresses(state.region_health_verdicts()),
+                                         hysteresis_.overloaded_regions(loop_.clock().mono_ms()));
   const std::int64_t now_ms = loop_.clock().mono_ms();
   const JoinedRegions joined = joined_regions(state.membership());
   if (joined.empty()) without_edges_ms_ = now_ms;

@@ -35,6 +35,7 @@ struct RegionSituation {
   bool do_probes_fail = false;                        // those of any observer, whoever is at fault
   std::int64_t ttl_ms = 0;                            // of DNS answers
   bool is_resolved = false;                           // resolvers have just got its addresses
+  bool is_overloaded = false;                         // see VoteTally
 
   bool do_clients_suffer() const;
   // Returns true if the votes, or the region's own clients, overrule an edge that cannot connect to it.

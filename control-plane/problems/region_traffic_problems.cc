@@ -95,6 +95,11 @@ std::vector<FleetProblem> RegionTrafficProblems::detect(const std::vector<Region
     if (region.capacity > 0 && region.planned_rate > kOverCapacity * region.capacity) {
       add(kRegionOverCapacity, "The steering map sends the region more requests than its `capacity`.",
           "The planned load is " + whole_number(100 * region.planned_rate / region.capacity) + " %.");
+    } else if (region.is_overloaded && region.do_probes_fail) {
+      add(kRegionOverCapacity,
+          "The region's network has become slow at more requests than it has carried before.",
+          "It gets " + whole_number(region.rate) +
+              " requests/s. Clients leave it in steps, while another region is well.");
     }
   }
   return found;

@@ -35,6 +35,7 @@ void ProbeState::record_probe(const ProbeResult& probe) {
   const bool is_good = failure.empty();
   const bool is_timeout = !is_good && probe.latency_ms >= rules_.timeout_ms * 9 / 10;
   has_probed_ = true;
+  is_delayed_ = baseline_ms_ && probe.latency_ms > *baseline_ms_ + rules_.slow_ms / 4;
   if (is_good && std::exchange(is_outage_of_observer_, false)) erase_outage();
   if (is_good || probe.status >= 500 || probe.has_reached_edge)
     path_.record_answer(probe.latency_ms);

@@ -82,6 +82,8 @@ class ProbeState {
     return state_ == wire::RegionHealthState::kUp ? std::string() : failure_reason_;
   }
   bool was_last_failure_refusal() const;
+  // Returns true if the last probe took clearly longer than the baseline, even if not long enough to fail.
+  bool was_last_probe_delayed() const { return is_delayed_; }
   // Returns true if recent probes contradict the current state.
   bool do_probes_contradict_state() const;
   // Returns the time between the starts of two probes: the configured interval, or a quarter of it while
@@ -113,7 +115,7 @@ class ProbeState {
   std::uint64_t failed_ = 0;
   std::uint64_t silent_ = 0;
   std::uint64_t failure_history_ = 0;  // like `failed_`, but a recovery does not clear it
-  bool has_probed_ = false;
+  bool has_probed_ = false, is_delayed_ = false;
   bool is_outage_of_observer_ = false;
   // Number of consecutive successful probes; saturates at kNeverFailed.
   unsigned good_in_a_row_ = kNeverFailed;

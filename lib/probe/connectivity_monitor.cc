@@ -1,6 +1,8 @@
 #include "lib/probe/connectivity_monitor.h"
 
 #include <algorithm>
+#include <functional>
+#include <ranges>
 #include <span>
 #include <utility>
 
@@ -18,8 +20,6 @@ constexpr std::int64_t kTicksPerSecond = 4;
 constexpr std::int64_t kIncidentTailTicks = 8 * kTicksPerSecond;
 // From this time after a new failure, origins are checked only once a second.
 constexpr std::int64_t kFastCheckTicks = 60 * kTicksPerSecond;
-// Origins may log padding. From this time after a new failure, at most one check in this time has it.
-constexpr std::int64_t kPaddingTicks = 10 * kTicksPerSecond;
 constexpr int kMinCleanConnects = 12;
 // Latencies that tell the observer's location from others. A probe takes two or three round trips.
 constexpr std::int64_t kMaxLocalConnectMs = 3, kMaxLocalProbeMs = 15, kMinRemoteProbeMs = 30;
@@ -133,6 +133,26 @@ bool may_lose_large_packets(ProbedRegions regions) {
   });
 }
 
+// Returns true if no other region answers as quickly as usual. Timeouts alone may be the other regions'
+// fault.
+bool is_uplink_slow(ProbedRegions regions, bool is_isolated) {
+  auto probes = regions | std::views::filter(std::not_fn(&health::RegionProbeResults::is_own)) |
+                std::views::transform(&health::RegionProbeResults::addresses) | std::views::join |
+                std::views::transform(&health::AddressProbeResults::probes);
+  const auto is_quick = [](const health::ProbeState* each) {
+    return each->was_last_probe_answered() && !each->was_last_probe_delayed();
+  };
+  return std::ranges::none_of(probes, is_quick) && std::ranges::any_of(probes, [&](const auto* each) {
+           return each->was_last_probe_delayed() && (is_isolated || each->was_last_probe_answered());
+         });
+}
+
+// Origins may log padding, and firewalls may ban its sender. So after the checks that prove a path, each
+// pause is three times as long as the failure has lasted.
+std::int64_t next_padding_age_ticks(std::int64_t age_ticks) {
+  return age_ticks < kMinCleanConnects ? age_ticks + 1 : 4 * age_ticks;
+}
+
 // Each loss takes as many further connections to outweigh as the proof takes.
 bool is_proven(const health::PathHistory& path) {
   return path.attempts() >= kMinCleanConnects * (1 + path.losses());
@@ -195,7 +215,10 @@ void ConnectivityMonitor::update() {
   const bool is_full_second = ++ticks_ % kTicksPerSecond == 0;
   const RegionCounts counts = count_regions(regions, unusable_family(regions));
   const int failures = counts.unexplained_failures();
-  if (failures > std::exchange(failures_, failures)) new_failure_tick_ = ticks_;
+  if (failures > std::exchange(failures_, failures)) {
+    new_failure_tick_ = ticks_;
+    padding_age_ticks_ = 0;
+  }
   if (failures > 0) {
     if (ticks_ >= incident_end_tick_) {
       origins_.clear_attempts();
@@ -205,12 +228,9 @@ void ConnectivityMonitor::update() {
   }
   const bool is_incident = ticks_ < incident_end_tick_;
   if (!regions.empty()) origins_.discover_if_due();
-  const std::int64_t age_ticks = ticks_ - new_failure_tick_;
   // The probes of another region carry large packets too. A name server may also probe its own region.
-  const bool do_large_packets_pass = counts.steady > (parts_.client_traffic ? 0 : 1);
-  if (is_incident && (is_full_second || age_ticks < kFastCheckTicks))
-    origins_.check((age_ticks < kPaddingTicks || age_ticks % kPaddingTicks == 0) && !do_large_packets_pass &&
-                   may_lose_large_packets(regions));
+  if (is_incident)
+    check_origins(counts.steady <= (parts_.client_traffic ? 0 : 1) && may_lose_large_packets(regions));
   const std::optional<bool> reached_origin = reaches_origin_;
   const health::ClientTraffic traffic =
       parts_.client_traffic ? parts_.client_traffic() : health::ClientTraffic();
@@ -221,6 +241,7 @@ void ConnectivityMonitor::update() {
       clients_.record(traffic, is_incident);
       arrivals_.record(traffic);
       ingress_.record(traffic);
+      load_.record(traffic.requests, is_uplink_slow(regions, isolation_ != health::Isolation::kNone));
     }
     if (clients_.do_misses_hang()) reaches_origin_ = false;
   }
@@ -228,6 +249,7 @@ void ConnectivityMonitor::update() {
   network.location = is_full_second ? infer_location(regions) : network_.location;
   network.is_served_by_relays = clients_.is_served_by_relays();
   network.is_closed = ingress_.is_closed();
+  network.is_overloaded = load_.is_overloaded();
   network.client_ports =
       arrivals_.ports(is_incident ? static_cast<int>((ticks_ - incident_start_tick_) / kTicksPerSecond) : 0);
   if (clients_.do_all_requests_fail()) {
@@ -280,6 +302,14 @@ void ConnectivityMonitor::update() {
   network_ = std::move(network);
   isolation_ = isolation;
   if (has_changed) parts_.changed();
+}
+
+void ConnectivityMonitor::check_origins(bool suspects_large_packets) {
+  const std::int64_t age_ticks = ticks_ - new_failure_tick_;
+  if (age_ticks >= kFastCheckTicks && ticks_ % kTicksPerSecond != 0) return;
+  const bool sends_padding = suspects_large_packets && age_ticks >= padding_age_ticks_;
+  if (sends_padding) padding_age_ticks_ = next_padding_age_ticks(age_ticks);
+  origins_.check(sends_padding);
 }
 
 bool ConnectivityMonitor::serves_clients() const {

@@ -12,6 +12,7 @@
 #include "lib/health/client_evidence.h"
 #include "lib/health/ingress_monitor.h"
 #include "lib/health/origin_reachability.h"
+#include "lib/health/overload_detector.h"
 #include "lib/probe/origin_reachability_check.h"
 
 namespace meridian::probe {
@@ -49,6 +50,7 @@ class ConnectivityMonitor {
 
  private:
   void update();
+  void check_origins(bool suspects_large_packets);
   void discount_old_failures(const Regions& regions, wire::ByFamily<wire::Connectivity>& ratings);
   std::optional<std::string> infer_location(const Regions& regions) const;
   wire::ByFamily<wire::Connectivity> rate_by_origins(const Regions& regions) const;
@@ -59,6 +61,7 @@ class ConnectivityMonitor {
   health::ClientEvidence clients_;
   health::ClientArrivals arrivals_;
   health::IngressMonitor ingress_;
+  health::OverloadDetector load_;
   health::OriginReachability fetches_;
   wire::ObserverNetwork network_;
   std::optional<bool> reaches_origin_;
@@ -66,6 +69,7 @@ class ConnectivityMonitor {
   std::int64_t ticks_ = 0;
   int failures_ = 0;  // regions whose probes fail
   std::int64_t new_failure_tick_ = 0;
+  std::int64_t padding_age_ticks_ = 0;  // the age of the newest failure at which padding is next due
   std::int64_t incident_start_tick_ = 0, incident_end_tick_ = 0;
   bool are_failures_own_ = false;  // no probe has failed since this observer was last isolated
   Timer timer_;

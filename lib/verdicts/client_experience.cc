@@ -123,6 +123,10 @@ bool ClientExperience::are_requests_delayed(std::string_view region) const {
   return std::ranges::any_of(reports_.observers_in(region), has_slow_arrivals);
 }
 
+bool ClientExperience::is_overloaded(std::string_view region) const {
+  return std::ranges::any_of(reports_.observers_in(region), &ObserverReport::is_overloaded);
+}
+
 bool ClientExperience::is_edge_silent(std::string_view region, ProbeScope scope) const {
   const ReportIndex::Observers& observers = reports_.observers_in(region);
   return !scope.address.empty() && std::ranges::any_of(observers, &ObserverReport::is_edge) &&

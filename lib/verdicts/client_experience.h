@@ -39,6 +39,8 @@ class ClientExperience {
   std::map<std::string, ClientPorts> by_address_and_port(std::string_view region) const;
   // Returns true if clients' requests are delayed on their way in, which no check of an origin can show.
   bool are_requests_delayed(std::string_view region) const;
+  // Returns true if an edge of the region says that more requests have made its uplink slow.
+  bool is_overloaded(std::string_view region) const;
   // Returns true if edges report from the region, and all of them from other addresses than the scope's.
   bool is_edge_silent(std::string_view region, ProbeScope scope) const;
   // Returns the addresses and ports whose clients suffer, or have stopped arriving.

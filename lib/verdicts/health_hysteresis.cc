@@ -38,6 +38,16 @@ bool proves_service(const VoteTally& count) {
 
 }  // namespace
 
+HealthVoteCounter::Regions HealthHysteresis::overloaded_regions(std::int64_t now_ms) const {
+  // A region that is really lost during an overload must still be dead within 30 s.
+  constexpr std::int64_t kMaxSilenceMs = 20'000;
+  HealthVoteCounter::Regions regions;
+  for (const auto& [region, reported_ms] : overloaded_ms_) {
+    if (now_ms - reported_ms < kMaxSilenceMs) regions.insert(region);
+  }
+  return regions;
+}
+
 bool HealthHysteresis::are_all_down() const {
   return regions_.size() > 1 && std::ranges::none_of(regions_, [](const auto& each) {
            return each.second.state == wire::RegionHealthState::kUp;
@@ -69,6 +79,7 @@ std::int64_t HealthHysteresis::required_hold_time_ms(const wire::RegionHealthVer
 std::optional<wire::RegionHealthVerdict> HealthHysteresis::verdict_if_changed(
     const std::string& region, const wire::RegionHealthVerdict* in_force, std::int64_t age_ms,
     const VoteTally& count, std::int64_t now_ms) {
+  if (count.reports_overload) overloaded_ms_[region] = now_ms;
   std::optional<wire::RegionHealthVerdict> changed =
       verdict_if_region_state_changed(region, in_force, age_ms, count, now_ms);
   if (now_ms - warmup_start_ms_.value_or(now_ms) < warmup_ms_) return changed;

@@ -57,11 +57,14 @@ class HealthHysteresis {
   bool is_catching_up(std::int64_t now_ms) const {
     return now_ms - warmup_start_ms_.value_or(now_ms) < warmup_ms_ + 2 * settle_ms_;
   }
+  // Returns the regions that have reported an overload a moment ago.
+  HealthVoteCounter::Regions overloaded_regions(std::int64_t now_ms) const;
   bool has_counted(const std::string& region) const { return regions_.contains(region); }
   // Erases the state of all regions that are not in `regions`.
   template <class Regions>
   void erase_regions_not_in(const Regions& regions) {
     std::erase_if(regions_, [&](const auto& each) { return !regions.contains(each.first); });
+    std::erase_if(overloaded_ms_, [&](const auto& each) { return !regions.contains(each.first); });
     std::erase_if(faults_, [&](const auto& each) { return !regions.contains(each.first); });
   }
 
@@ -90,7 +93,8 @@ class HealthHysteresis {
   std::int64_t warmup_ms_;
   std::optional<std::int64_t> warmup_start_ms_;
   std::map<std::string, Region> regions_;
-  std::map<std::string, FaultHysteresis> faults_;  // keyed by region name
+  std::map<std::string, FaultHysteresis> faults_;      // keyed by region name
+  std::map<std::string, std::int64_t> overloaded_ms_;  // the last report of an overload, by region
 };
 
 }  // namespace meridian::verdicts

@@ -34,6 +34,10 @@ struct HealthVoteCounter::Ballot {
   bool is_implied = false;     // the failure of a whole region or address, counted for a part of it
 
   bool is_failure() const { return severity > 0; }
+  bool may_be_due_to_load() const {
+    return !health::is_refusal_reason(why) &&
+           (!is_answer || health::is_network_reason(why) || why == health::kStrandedReason);
+  }
   std::string evidence() const { return source.report->observer + ": " + std::string(why); }
 };
 
@@ -85,8 +89,11 @@ void VoteTally::limit_clarity(VoteClarity limit) {
 }
 
 HealthVoteCounter::HealthVoteCounter(std::span<const ObserverReport> observer_reports, Regions dead,
-                                     FaultyAddresses faulty_addresses)
-    : dead_(std::move(dead)), faulty_addresses_(std::move(faulty_addresses)), reports_(observer_reports) {}
+                                     FaultyAddresses faulty_addresses, Regions overloaded)
+    : dead_(std::move(dead)),
+      overloaded_(std::move(overloaded)),
+      faulty_addresses_(std::move(faulty_addresses)),
+      reports_(observer_reports) {}
 
 // Removes the failures that are not the target's or the path's, and marks the successes between lost probes.
 void HealthVoteCounter::attribute_failures(std::vector<Ballot>& ballots, ProbeScope scope,
@@ -294,6 +301,13 @@ VoteTally HealthVoteCounter::count_ballots(std::string_view region) const {
   count.is_refuted = outcome.is_refuted;
   count.clarity = outcome.clarity;
   if (outcome.decision) count.state = static_cast<RegionHealthState>(outcome.decision->severity);
+  // All clients of an overloaded region at once would overload the next one. So whatever its load explains
+  // makes it ill, which moves them in steps, and only to regions that are well.
+  count.reports_overload = clients_.is_overloaded(region);
+  const bool is_heard = std::ranges::any_of(reports_.observers_in(region), &ObserverReport::is_edge);
+  count.is_overloaded = (is_heard ? count.reports_overload : overloaded_.contains(region)) &&
+                        !reports_.refuses_connections(region);
+  if (count.is_overloaded) count.state = std::min(count.state, RegionHealthState::kIll);
   // A dead region that passes some probes between lost ones has not recovered.
   if (outcome.decision && count.state == RegionHealthState::kIll &&
       count.clarity == VoteClarity::kFailsPartly && dead_.contains(region) && !count.is_from_inside &&
@@ -306,7 +320,7 @@ VoteTally HealthVoteCounter::count_ballots(std::string_view region) const {
     const RegionHealthState state = vote.source.observation->state;
     count.votes.push_back({voter.region, state, vote.severity > 0 ? vote.evidence() : ""});
     if (state == RegionHealthState::kDead && count.state != state && voter.is_located &&
-        !vote.source.is_inside() && !doubts_.has_known_fault(voter))
+        !vote.source.is_inside() && !doubts_.has_known_fault(voter) && !count.is_overloaded)
       count.unreachable_from.push_back(voter.region);
   }
   if (count.state != RegionHealthState::kDead) tally_votes_on_addresses(region, count);
@@ -348,6 +362,9 @@ void HealthVoteCounter::tally_votes_on_addresses(std::string_view region, VoteTa
   // another region to compare with.
   const std::vector<std::string> impaired = clients_.impaired_addresses(region);
   std::set<std::string> undecided(impaired.begin(), impaired.end());
+  const auto is_overloaded = [&](const std::string& address) {
+    return count.is_overloaded && !clients_.is_edge_silent(region, {wire::family_index(address), 0, address});
+  };
   for (const Target& target : targets) {
     const auto& [site, address, port] = target;
     Outcome outcome = decide(ballots_on_address(voters, target), target.scope());
@@ -369,6 +386,11 @@ void HealthVoteCounter::tally_votes_on_addresses(std::string_view region, VoteTa
     VoteClarity& clarity = count.addresses->clarity[{site, address}];
     clarity = std::max(clarity, outcome.clarity);
     if (!outcome.decision || severity == 0) continue;
+    if (is_overloaded(address) && outcome.decision->may_be_due_to_load()) {
+      count.state = RegionHealthState::kIll;
+      count.is_inconclusive = false;
+      continue;
+    }
     if (path_state(*outcome.decision->source.observation, target.scope()) == wire::PathState::kLossy)
       count.addresses->is_intermittent = true;
     const std::string of_port = port == 0 || !health::is_no_answer_reason(outcome.decision->why)
@@ -379,13 +401,17 @@ void HealthVoteCounter::tally_votes_on_addresses(std::string_view region, VoteTa
          std::string(wire::truncate_utf8(outcome.decision->evidence() + of_port, kMaxFaultReasonBytes)),
          port == health::kCleartextPort && !outcome.is_implied ? port : std::uint16_t{0}});
   }
-  for (wire::AddressFault& fault : clients_.reported_faults(region)) {
+  // An overloaded edge loses its clients' packets and its origins too.
+  for (wire::AddressFault& fault :
+       count.is_overloaded ? std::vector<wire::AddressFault>() : clients_.reported_faults(region)) {
     // The edges that it is compared with may fail a moment later, so the fault must last.
     count.addresses->clarity[{"", fault.address}] = VoteClarity::kFailsPartly;
     count.addresses->faults.push_back(std::move(fault));
     count.doubt.clear();
   }
   health::keep_worst_faults(count.addresses->faults);
+  // A fault from the time before the report of an overload may have had the same cause.
+  std::erase_if(undecided, is_overloaded);
   count.addresses->undecided.assign(undecided.begin(), undecided.end());
 }
 

@@ -61,6 +61,8 @@ struct VoteTally {
   double failed_observer_share = 0;  // see RegionDoubts::share_with_failures()
   bool is_of_new_region = false;     // gives the region's verdicts `is_new`, until votes find it up
   bool is_last_resort = false;       // see wire::RegionHealthVerdict
+  bool reports_overload = false;     // see ClientExperience::is_overloaded()
+  bool is_overloaded = false;        // true if the count attributes slow and missing responses to that
 
   bool finds_failure() const {
     return state != wire::RegionHealthState::kUp || (addresses && !addresses->faults.empty());
@@ -77,9 +79,10 @@ class HealthVoteCounter {
  public:
   using Regions = std::set<std::string, std::less<>>;
 
-  // By the current verdicts, the regions in `dead` are dead.
+  // By the current verdicts, the regions in `dead` are dead. Those in `overloaded` have just reported an
+  // overload, which may since have delayed their reports.
   explicit HealthVoteCounter(std::span<const ObserverReport> observer_reports, Regions dead = {},
-                             FaultyAddresses faulty_addresses = {});
+                             FaultyAddresses faulty_addresses = {}, Regions overloaded = {});
   HealthVoteCounter(const HealthVoteCounter&) = delete;
   HealthVoteCounter& operator=(const HealthVoteCounter&) = delete;
 
@@ -104,7 +107,7 @@ class HealthVoteCounter {
   std::vector<Ballot> ballots_on_address(std::span<const ProbeResultWithObserver> voters,
                                          const Target& target) const;
 
-  const Regions dead_;
+  const Regions dead_, overloaded_;
   const FaultyAddresses faulty_addresses_;
   const ReportIndex reports_;
   const ClientExperience clients_{reports_};

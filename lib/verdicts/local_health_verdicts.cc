@@ -189,7 +189,7 @@ bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> observer_r
   for (const auto& [region, known] : known_) {
     if (known.verdict.state == RegionHealthState::kDead && !known.is_overruled) dead.insert(region);
   }
-  const HealthVoteCounter poll(observer_reports, std::move(dead));
+  const HealthVoteCounter poll(observer_reports, std::move(dead), {}, hysteresis_.overloaded_regions(now_ms));
   if (!observer_reports.empty()) track_isolation(observer_reports.front(), poll.clients(), now_ms);
   for (const std::string& region : names) {
     VoteTally count = tally(poll, region);

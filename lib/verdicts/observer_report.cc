@@ -38,6 +38,7 @@ std::optional<ObserverReport> make_observer_report(std::string observer, std::st
     report.client_addresses = health_view.network->client_addresses;
     report.is_closed = health_view.network->is_closed;
     report.is_merely_lossy = health_view.network->is_merely_lossy;
+    report.is_overloaded = health_view.network->is_overloaded;
   }
   report.reaches_control_nodes = health_view.nodes > 1;
   return report;

@@ -31,7 +31,7 @@ struct ObserverReport {
   bool has_lost_fetches = false;        // true for an edge that gets no responses from origins
   wire::ByFamily<bool> is_closed = {};  // see wire::ObserverNetwork
   std::int64_t age_ms = 0;
-  bool is_merely_lossy = false;  // see wire::ObserverNetwork
+  bool is_merely_lossy = false, is_overloaded = false;  // see wire::ObserverNetwork
 };
 
 // A probe result for one region, together with the observer that reported it.

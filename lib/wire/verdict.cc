@@ -224,6 +224,7 @@ void write(const ObserverHealthReport& view, JsonWriter& to) {
     if (view.network->location) to.key("location").string(*view.network->location);
     if (view.network->is_served_by_relays) to.key("relayed").boolean(true);
     if (view.network->is_merely_lossy) to.key("lossy").boolean(true);
+    if (view.network->is_overloaded) to.key("overloaded").boolean(true);
     if (const ByFamily<bool> is_closed = view.network->is_closed; is_closed[0] || is_closed[1])
       to.key(is_closed[0] && is_closed[1] ? "closed" : kClosedKeys[is_closed[0] ? 0 : 1]).boolean(true);
     write_port_paths("clients", view.network->client_ports, to);
@@ -249,6 +250,7 @@ Result<ObserverHealthReport> parse_health_view(const Json& json) {
     view.network = ObserverNetwork{read_by_family<Connectivity>(fields, kConnectivities)};
     view.network->is_served_by_relays = fields.read_bool_or("relayed", false);
     view.network->is_merely_lossy = fields.read_bool_or("lossy", false);
+    view.network->is_overloaded = fields.read_bool_or("overloaded", false);
     for (std::size_t i = 0; i < kClosedKeys.size(); ++i)
       view.network->is_closed[i] = fields.read_bool_or(kClosedKeys[i], fields.read_bool_or("closed", false));
     if (fields.has_member("clients")) view.network->client_ports = read_port_paths(fields, "clients");

@@ -75,6 +75,7 @@ struct ObserverNetwork {
   ByFamily<bool> is_closed = {};
   // True if a bad rating means packet loss, because many connections to a remote origin succeed.
   bool is_merely_lossy = false;
+  bool is_overloaded = false;  // see health::OverloadDetector
   bool operator==(const ObserverNetwork&) const = default;
 };
 

@@ -40,6 +40,7 @@ std::vector<RegionSituation> RegionSituations::collect(const ClusterState& state
     // In both cases, name servers may have moved more clients than the logged map has.
     if (is_restored || state.steering_state().drains().contains(health.name)) region.map_share = 0;
     region.is_voted_ill = health.count.state == wire::RegionHealthState::kIll;
+    region.is_overloaded = health.count.is_overloaded;
     region.lacks_edges = health.is_judged && !health.has_joined;
     region.doubt = health.count.doubt;
     region.votes = health.count.votes;

@@ -10,7 +10,7 @@
 namespace meridian {
 
 // Tests whether full packets reach a web server, which a TCP handshake does not show. The server's kernel
-// acknowledges them, so a busy app does not fail the probe. To the app, they are an unfinished request line
+// acknowledges them, so a busy app does not fail the probe. To the app, they are an unfinished request
 // or TLS record, as from a client that has left. Destroying the probe cancels it.
 class FullPacketProbe {
  public:

@@ -14,6 +14,7 @@
 #include "tests/health/faults/degraded_schedule.h"
 #include "tests/health/faults/expected_doubts.h"
 #include "tests/health/faults/ground_truth.h"
+#include "tests/health/faults/overload.h"
 #include "tests/health/faults/simulation.h"
 #include "tests/lib/base/rounds.h"
 
@@ -86,6 +87,12 @@ Schedule draw_sparse_schedule(std::uint64_t seed) {
   Schedule schedule = draw_single_fault_schedule(seed);
   schedule.is_quiet = true;
   schedule.quiet_period_s = 3 + seed % 6;
+  return schedule;
+}
+
+Schedule draw_busy_schedule(std::uint64_t seed) {
+  Schedule schedule = draw_schedule(seed);
+  schedule.is_busy = !schedule.is_quiet;
   return schedule;
 }
 
@@ -177,11 +184,13 @@ std::optional<SearchOptions> parse_options(std::span<char*> arguments) {
       {"--long", draw_long_schedule},
       {"--single", draw_single_fault_schedule},
       {"--sparse", draw_sparse_schedule},
+      {"--busy", draw_busy_schedule},
       {"--idle", draw_idle_schedule},
       {"--origin-black-hole", draw_origin_black_hole_schedule},
       {"--edges", draw_edge_schedule},
       {"--drained", draw_drained_schedule},
       {"--degraded", draw_degraded_schedule},
+      {"--overload", draw_overload_schedule},
       {"--balancers", draw_balancer_schedule},
       {"--new-connections", draw_new_connections_schedule},
       {"--flapping", draw_flapping_schedule},
@@ -236,6 +245,14 @@ TEST(GeneratedFaults, ADegradedFleetStillFailsOver) {
   // An edge that fetches through relays loses them. A region without origins must not win over a lossy port.
   for (const std::uint64_t seed : {950'001'159U, 770'006'618U})
     EXPECT_EQ(search({.from = seed, .schedules = 1}), 0U);
+}
+
+TEST(GeneratedFaults, FailoverDoesNotSpreadAnOverload) {
+  EXPECT_EQ(search({.schedules = 8, .draw = draw_overload_schedule}), 0U);
+}
+
+TEST(GeneratedFaults, FaultsOfBusyEdgesDoNotPassForOverload) {
+  EXPECT_EQ(search({.from = 2000, .schedules = test::rounds(40), .draw = draw_busy_schedule}), 0U);
 }
 
 TEST(GeneratedFaults, ClientsLeaveALoadBalancerWithoutEdges) {

@@ -73,6 +73,11 @@ struct ProgramFault : Fault {
   ProgramState state = ProgramState::kKilled;
 };
 
+// The unit is the usual demand of one region's clients.
+struct RegionLoad {
+  double capacity = 1, demand = 1;
+};
+
 // A fleet and everything that happens to it.
 struct Schedule {
   // By this time a fleet has started and collected its first probe results.
@@ -81,11 +86,13 @@ struct Schedule {
   Topology fleet;
   std::vector<NetworkFault> network_faults;
   std::vector<ProgramFault> program_faults;
-  std::int64_t end_ms = 0;  // when the run ends, or the faults if `heals`
+  std::vector<RegionLoad> loads;  // if not empty, LoadModel sets the delay of one network fault for each
+  std::int64_t end_ms = 0;        // when the run ends, or the faults if `heals`
   std::int64_t failover_ms = kFailoverMs;
   bool heals = false;
   bool is_quiet = false;  // an edge gets one request in `quiet_period_s`, too few to judge a port by
   std::uint64_t quiet_period_s = 2;
+  bool is_busy = false;  // an edge's requests follow the answers, at 160 a second for one region's clients
   // Three in four requests are cache hits, and clients give up on a hanging miss before the edge does.
   bool has_hits = false;
   bool judges_edges = false;  // the edges count votes as they do without a leader; see EdgeOracle

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "tests/health/faults/edge_oracle.h"
+#include "tests/health/faults/overload.h"
 #include "tests/health/faults/programs/fleet_document.h"
 #include "tests/health/faults/programs/operator_commands.h"
 #include "tests/processes/temporary_folder.h"
@@ -19,6 +20,7 @@ class Simulation {
       machines_.emplace_back(world_, fleet_.hosts[host].name, fleet_.place_name(fleet_.place_of(host)),
                              fleet_.ip_of(host));
     for (const HostId server : fleet_.name_servers) oracles_.try_emplace(server, graded_, server, outcome_);
+    if (schedule_.is_busy) loads_.emplace(schedule_, ttl_ms_, outcome_);
     initialize_fleet(environment_);
   }
 
@@ -37,6 +39,7 @@ class Simulation {
                               : are_all_at_home ? kAfterHealingMs
                                                 : ClientOracle::kReturnMs);
     }
+    if (!schedule_.loads.empty()) loads_->finish();
     return outcome_;
   }
 
@@ -84,16 +87,22 @@ class Simulation {
     const std::int64_t now_ms = network_.now_ms();
     bool are_all_at_home = true;
     HostSet given;
+    std::vector<Answer> steering_load;
     for (auto& [server, oracle] : oracles_) {
       for (const Answer& answer : environment_.answers[server]) {
-        oracle.check(answer, now_ms);
+        // The oracle grades only faults that do not depend on the answers.
+        if (schedule_.loads.empty()) oracle.check(answer, now_ms);
+        if (loads_ && answer.site == Site::kShop && answer.family == Family::kIpv4)
+          steering_load.push_back(answer);
         are_all_at_home = are_all_at_home && oracle.is_at_home(answer);
         given |= answer.edges;
       }
     }
     for (const HostId edge : fleet_.edges) {
+      if (loads_) environment_.loads[edge] = loads_->load_of(edge);
       if (given[edge]) environment_.cached_until_ms[edge] = now_ms + ttl_ms_;
     }
+    if (loads_) loads_->update(steering_load, now_ms);
     if (schedule_.judges_edges) edges_.check(environment_.yielding, given, now_ms);
     return are_all_at_home;
   }
@@ -128,7 +137,7 @@ class Simulation {
     }
   }
 
-  const Schedule& schedule_;
+  Schedule schedule_;
   const Schedule graded_ = schedule_.averaged();
   const Topology& fleet_ = schedule_.fleet;
   const std::int64_t ttl_ms_ = fleet_document(schedule_).zone->fleet.steering->ttl_s * std::int64_t{1000};
@@ -144,6 +153,7 @@ class Simulation {
   StatusOracle status_{graded_, outcome_};
   EdgeOracle edges_{graded_, outcome_};
   std::map<HostId, ClientOracle> oracles_;
+  std::optional<LoadModel> loads_;
   std::deque<sim::Machine> machines_;
   Environment::ByHost<ProgramState> started_as_ = {};
   Environment::ByHost<std::unique_ptr<Program>> programs_;

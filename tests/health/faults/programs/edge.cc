@@ -102,6 +102,11 @@ class Edge final : public Program {
     const bool fails = truth.origin_fetch(host_) == Quality::kFailed;
     // Small requests hide most of an edge's failure.
     sample_clients(truth, has_hits && fails ? kSmallRequestBytes : kFullPacketBytes);
+    // Only some of a loaded edge's requests are sampled, and they vary by a tenth.
+    if (const double load = environment_.loads[host_]; load > 0)
+      traffic_.requests +=
+          (traffic_.requests - earlier_requests) *
+          static_cast<std::uint64_t>(load * static_cast<double>(machine_.dice().between(36, 44)));
     std::uint64_t misses = 0;
     for (std::uint64_t i = earlier_requests; i < traffic_.requests; ++i)
       misses += !has_hits || machine_.dice().one_in(4) ? 1 : 0;

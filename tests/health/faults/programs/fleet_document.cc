@@ -1,6 +1,7 @@
 #include "tests/health/faults/programs/fleet_document.h"
 
 #include <array>
+#include <format>
 #include <map>
 
 #include "control-plane/steering/fleet/fleet_snapshot.h"
@@ -11,8 +12,12 @@ namespace {
 
 constexpr std::array<const char*, kMaxRegions> kCountries = {"DE", "US", "SG", "BR", "ZA"};
 
-SocketAddress client_address(std::size_t home) {
-  return *SocketAddress::from_ip("198.18." + std::to_string(home) + ".1", 0);
+// Loads depend on partial moves, which only clients in many networks show.
+constexpr std::size_t kNetworksForLoads = 32;
+
+SocketAddress client_address(std::size_t home, std::size_t network) {
+  return *SocketAddress::from_ip(
+      network == 0 ? std::format("198.18.{}.1", home) : std::format("11.{}.{}.1", network, 16 * home), 0);
 }
 
 std::string document_text(const Schedule& schedule, bool is_outdated) {
@@ -42,12 +47,12 @@ std::string document_text(const Schedule& schedule, bool is_outdated) {
   return text;
 }
 
-HostSet look_up(const name_server::Zone& zone, const Answer& query) {
+HostSet look_up(const name_server::Zone& zone, const Answer& query, std::size_t network) {
   const dns::DomainName name = *dns::DomainName::parse(name_of(query.site) + ".cdn.test");
   const name_server::Zone::Entry* const entry = zone.find_exact_name(name.wire_format());
   if (entry == nullptr || entry->steered == nullptr) return {};
   const auto& steered = query.family == Family::kIpv4 ? entry->steered->v4 : entry->steered->v6;
-  const auto client = dns::IpBytes::from_sockaddr(client_address(query.home).as_sockaddr());
+  const auto client = dns::IpBytes::from_sockaddr(client_address(query.home, network).as_sockaddr());
   const std::size_t index = steered.clients->find_answer_index(client).answer;
   if (index >= steered.answers.size()) return {};
   const std::string& records = steered.answers[index].records;
@@ -91,7 +96,8 @@ const std::shared_ptr<const geo::GeoLocator>& client_locations() {
     for (std::size_t home = 0; home < kMaxRegions; ++home) {
       geo::GeoLocation location;
       location.country = geo::Country::parse(kCountries[home]);
-      networks.push_back({Cidr::from_address_and_prefix(client_address(home), 24), location});
+      for (std::size_t network = 0; network < kNetworksForLoads; ++network)
+        networks.push_back({Cidr::from_address_and_prefix(client_address(home, network), 24), location});
     }
     return std::make_shared<const geo::GeoLocator>(
         std::vector<std::shared_ptr<const geo::LocationTable>>{geo::build_location_table(networks)});
@@ -99,14 +105,18 @@ const std::shared_ptr<const geo::GeoLocator>& client_locations() {
   return locator;
 }
 
-std::vector<Answer> look_up_all_clients(const name_server::Zone& zone, const Topology& fleet) {
+std::vector<Answer> look_up_all_clients(const name_server::Zone& zone, const Schedule& schedule) {
   std::vector<Answer> answers;
-  for (std::size_t home = 0; home < fleet.regions; ++home) {
-    for (const Family family : fleet.families) {
-      for (const Site site : {Site::kShop, Site::kNews}) answers.push_back({home, site, family, {}});
+  for (std::size_t home = 0; home < schedule.fleet.regions; ++home) {
+    for (std::size_t network = 0; network < (schedule.loads.empty() ? 1 : kNetworksForLoads); ++network) {
+      for (const Family family : schedule.fleet.families) {
+        for (const Site site : {Site::kShop, Site::kNews}) {
+          Answer& answer = answers.emplace_back(home, site, family);
+          answer.edges = look_up(zone, answer, network);
+        }
+      }
     }
   }
-  for (Answer& answer : answers) answer.edges = look_up(zone, answer);
   return answers;
 }
 

@@ -29,6 +29,6 @@ std::vector<std::string> edge_urls(const Topology& fleet, HostId edge);
 
 // Returns GeoIP data with one network of clients in the country of each region.
 const std::shared_ptr<const geo::GeoLocator>& client_locations();
-std::vector<Answer> look_up_all_clients(const name_server::Zone& zone, const Topology& fleet);
+std::vector<Answer> look_up_all_clients(const name_server::Zone& zone, const Schedule& schedule);
 
 }  // namespace meridian::faults

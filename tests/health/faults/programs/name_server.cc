@@ -126,7 +126,8 @@ class NameServer final : public Program {
 
   void publish(const name_server::Zone& zone) {
     std::vector<Answer>& answers = environment_.answers[host_];
-    const std::vector<Answer> before = std::exchange(answers, look_up_all_clients(zone, fleet_));
+    const std::vector<Answer> before =
+        std::exchange(answers, look_up_all_clients(zone, environment_.schedule));
     std::string changes;
     for (std::size_t i = 0; is_tracing() && i < answers.size(); ++i) {
       if (before.empty() || before[i] != answers[i]) changes += describe(answers[i], fleet_) + "; ";

@@ -33,6 +33,7 @@ struct Environment {
   HostSet yielding = {};                     // see EdgeOracle
   ByHost<std::vector<Answer>> answers = {};  // of name servers; empty while one has no zone
   ByHost<std::function<void(const wire::EdgeStatusReport&)>> report_receivers = {};  // of control nodes
+  ByHost<double> loads = {};                  // of edges, if the schedule is busy; see RegionLoad
   ByHost<std::int64_t> cached_until_ms = {};  // until when clients have an edge's address
 };
 
