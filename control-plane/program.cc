@@ -248,7 +248,8 @@ void ControlNodeProcess::create_components() {
       *loop_, *log_, *leadership_, *maps_,
       [this] { return problems_->name_servers().common_drains(loop_->now_ms()); },
       std::bind_front(&NameServerRoster::has_local_drain, &problems_->name_servers()),
-      std::bind_front(&NameServerRoster::record_restore, &problems_->name_servers())});
+      std::bind_front(&NameServerRoster::record_restore, &problems_->name_servers()),
+      std::bind_front(&NameServerRoster::has_ordered_drain, &problems_->name_servers())});
   overview_ = std::make_unique<OverviewRoutes>(*loop_, *log_, *reports_, *problems_, *health_, thread_.get());
   RouteHandlers::Dependencies parts{*loop_,
                                     *store_,

@@ -46,13 +46,13 @@ meridian_module(meridian_representation UNIT lib_hot DIR representation LINK mer
 meridian_module(meridian_signing UNIT lib_hot DIR signing
   COLD aws_credentials key_file password_file
   LINK meridian_http meridian_wire OpenSSL::Crypto)
-meridian_module(meridian_probe UNIT lib_cold DIR probe LINK meridian_health meridian_http)
+meridian_module(meridian_probe UNIT lib_cold DIR probe LINK meridian_health meridian_http meridian_steering_map)
 meridian_module(meridian_acme UNIT lib_cold DIR acme LINK meridian_http meridian_wire)
 meridian_module(meridian_geo UNIT lib_hot DIR geo
   COLD archive database database_reloader memory_file subdivisions
   LINK meridian_base meridian_net PkgConfig::MAXMINDDB ZLIB::ZLIB)
 meridian_module(meridian_steering_map UNIT lib_hot DIR steering
-  COLD map_text
+  COLD drain_state map_text
   LINK meridian_geo meridian_wire)
 meridian_module(meridian_verdicts UNIT lib_cold DIR verdicts LINK meridian_health)
 meridian_module(meridian_nodes UNIT lib_cold DIR nodes LINK meridian_http meridian_wire)

@@ -1,7 +1,5 @@
 #include "control-plane/dns/drain_command.h"
 
-#include <algorithm>
-
 #include "config/schema/dns_config.h"
 #include "control-plane/dns/saved_state.h"
 #include "lib/base/state_folder.h"
@@ -36,10 +34,10 @@ Result<std::string> run_drain_command(const DrainCommand& command) {
     if (region.name != name) continue;
     if (const auto stored = store_local_drain(folder, name, command.drain); !stored)
       return Failure(stored.error());
-    const bool drains = command.drain != LocalDrain::kNone;
+    const bool drains = command.drain.has_value();
     std::string text = name + (drains ? " drains at" : " has no local drain at") +
                        " this name server; repeat the command at the others\n";
-    if (!drains && std::ranges::count(saved->draining, name) > 0)
+    if (!drains && saved->drains.regions.contains(name))
       text += "warning: the control plane drains " + name +
               " too, so its clients cannot return without a leader; see `meridian region list`\n";
     return text;

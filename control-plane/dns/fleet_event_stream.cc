@@ -181,12 +181,14 @@ Result<void> FleetEventStream::apply_snapshot(const wire::ControlStreamEvent& sn
     for (const wire::Json& verdict : verdicts->items()) apply_verdict(verdict);
   }
   draining_ = steering::DrainingRegions();
+  ordered_.clear();
+  notified_draining_.reset();
   edges_.clear();
   if (const wire::Json* const edges = state->find("edges")) {
     for (const wire::Json& edge : edges->items()) apply_edge_record(edge);
   }
   if (const wire::Json* const drains = state->find("drains")) {
-    for (const wire::Json& drain : drains->items()) draining_.apply_drain_record(drain);
+    for (const wire::Json& drain : drains->items()) apply_drain_record(drain);
   }
   map_ = wire::SteeringMapAssembler();
   if (const wire::Json* const logged = state->find("map")) {
@@ -230,7 +232,7 @@ void FleetEventStream::apply_log_entry(std::string_view kind, const wire::Json& 
   } else if (kind == "edge") {
     apply_edge_record(entry);
   } else if (kind == wire::kRegionDrainKind) {
-    draining_.apply_drain_record(entry);
+    apply_drain_record(entry);
   } else if (kind == wire::SteeringMapAssembler::kKind) {
     if (!map_.apply_chunk_entry(entry)) return;
   } else {
@@ -246,6 +248,16 @@ void FleetEventStream::apply_verdict(const wire::Json& json) {
     verdicts_.insert_or_assign(verdict->region, *verdict);
 }
 
+void FleetEventStream::apply_drain_record(const wire::Json& record) {
+  const Result<wire::RegionDrain> drain = wire::parse_region_drain(record);
+  if (!drain) return;
+  draining_.apply_drain(*drain);
+  ordered_.erase(drain->region);
+  if (drain->draining) ordered_[drain->region] = {drain->at_once, drain->is_withheld};
+  // Even a drain that ends within the same batch may be the newest one that a neighbour knows.
+  notified_draining_.reset();
+}
+
 void FleetEventStream::apply_edge_record(const wire::Json& record) {
   const wire::EdgeRecordView edge = wire::parse_edge_record_view(record);
   draining_.apply_edge_update(edge);
@@ -257,7 +269,9 @@ void FleetEventStream::apply_edge_record(const wire::Json& record) {
 void FleetEventStream::notify_state() {
   auto verdicts = verdicts_ | std::views::values | std::ranges::to<std::vector>();
   notify_if_changed(std::move(verdicts), notified_verdicts_, callbacks_.verdicts);
-  notify_if_changed(draining_.region_names(), notified_draining_, callbacks_.draining);
+  steering::Drains drains = ordered_;
+  for (const std::string& region : draining_.region_names()) drains.try_emplace(region);
+  if (std::exchange(notified_draining_, drains) != drains) callbacks_.draining({era_, seq_, drains});
   notify_if_changed(edges_.participating_edges(), notified_edges_, callbacks_.edges);
   notify_if_changed(map_.text(), notified_map_, callbacks_.map);
 }

@@ -16,6 +16,7 @@
 #include "lib/probe/observed_edges.h"
 #include "lib/recovery/hold_reporter.h"
 #include "lib/recovery/retained_state.h"
+#include "lib/steering/drain_state.h"
 #include "lib/steering/draining_regions.h"
 #include "lib/wire/event_stream_parser.h"
 #include "lib/wire/fleet_config.h"
@@ -34,9 +35,8 @@ class FleetEventStream {
     std::function<void(const wire::FleetConfigVersion&)> fleet_config;
     // Called with all current region health verdicts whenever one changes.
     std::function<void(const std::vector<wire::RegionHealthVerdict>&)> verdicts;
-    // Called when the set of draining regions changes: those drained by an operator, or whose edges are all
-    // draining.
-    std::function<void(const std::vector<std::string>&)> draining;
+    // Called for each snapshot and each change, with the regions that are drained, or whose edges all are.
+    std::function<void(const steering::LoggedDrains&)> draining;
     // Called with the leader's serialized steering map (lib/steering) whenever it changes; nullptr if the log
     // has no map.
     std::function<void(const std::shared_ptr<const std::string>&)> map;
@@ -78,6 +78,7 @@ class FleetEventStream {
   void apply_log_entry(std::string_view kind, const wire::Json& entry);
   void apply_verdict(const wire::Json& json);
   void notify_config_changed();
+  void apply_drain_record(const wire::Json& record);
   void apply_edge_record(const wire::Json& record);
   void notify_state();
   void disconnect_and_retry(const std::string& why);
@@ -110,11 +111,12 @@ class FleetEventStream {
   wire::FleetConfigVersions fleet_;
   std::map<std::string, wire::RegionHealthVerdict> verdicts_;  // keyed by region name
   steering::DrainingRegions draining_;
+  steering::Drains ordered_;  // the kinds of those that have a drain entry
   probe::ObservedEdges edges_;
   wire::SteeringMapAssembler map_;
   // The values that were last passed to the callbacks.
   std::optional<std::vector<wire::RegionHealthVerdict>> notified_verdicts_;
-  std::optional<std::vector<std::string>> notified_draining_;
+  std::optional<steering::Drains> notified_draining_;
   std::optional<std::vector<probe::ObservedEdge>> notified_edges_;
   std::optional<std::shared_ptr<const std::string>> notified_map_;
   std::string notified_config_digest_;

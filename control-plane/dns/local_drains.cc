@@ -9,18 +9,21 @@
 namespace meridian::name_server {
 namespace {
 
+constexpr std::string_view kWithheldLine = "withheld\n";
+
 std::string local_drain_file(const std::string& folder, const std::string& region) {
   return folder + "/drain-" + region;
 }
 
 }  // namespace
 
-Result<void> store_local_drain(const std::string& folder, const std::string& region, LocalDrain drain) {
+Result<void> store_local_drain(const std::string& folder, const std::string& region,
+                               std::optional<steering::Drain> drain) {
   if (folder.empty())
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "a drain needs a data folder: set observe.data");
   const std::string file = local_drain_file(folder, region);
-  if (drain != LocalDrain::kNone)
-    return write_private_file(file, drain == LocalDrain::kAtOnce ? "now\n" : "");
+  if (drain)
+    return write_private_file(file, drain->is_withheld ? kWithheldLine : drain->at_once ? "now\n" : "");
   std::error_code error;
   if (std::filesystem::remove(file, error)) sync_directory(folder);
   if (error) return fail(ErrorCode::kIo, ErrorSource::kOperator, file + ": " + error.message());
@@ -44,7 +47,7 @@ void LocalDrains::set_fleet_config(const config::FleetConfig& fleet) {
 }
 
 void LocalDrains::end_drain(const std::string& region) {
-  if (drained_.contains(region)) set_drain(region, LocalDrain::kNone);
+  if (drained_.contains(region)) set_drain(region, std::nullopt);
 }
 
 std::map<std::string, std::int64_t> LocalDrains::ages_ms() const {
@@ -59,7 +62,7 @@ std::map<std::string, std::int64_t> LocalDrains::ages_ms() const {
   return ages;
 }
 
-void LocalDrains::set_drain(const std::string& region, LocalDrain drain) {
+void LocalDrains::set_drain(const std::string& region, std::optional<steering::Drain> drain) {
   if (const Result<void> stored = store_local_drain(deps_.folder, region, drain); !stored)
     deps_.logger.error("cannot change the drain of region " + region + ": " + stored.error().context);
   drain_at_ms_.erase(region);
@@ -69,13 +72,14 @@ void LocalDrains::set_drain(const std::string& region, LocalDrain drain) {
 void LocalDrains::read_files() {
   if (deps_.folder.empty()) return;
   timer_.arm(kPollMs);
-  LocalDrainsByRegion drained;
+  steering::Drains drained;
   std::string names;
   for (const std::string& region : regions_) {
     std::error_code error;
     const std::uintmax_t size = std::filesystem::file_size(local_drain_file(deps_.folder, region), error);
     if (error) continue;
-    drained[region] = size > 0 ? LocalDrain::kAtOnce : LocalDrain::kGradual;
+    const bool is_withheld = size == kWithheldLine.size();
+    drained[region] = {.at_once = size > 0 && !is_withheld, .is_withheld = is_withheld};
     names += " " + region;
   }
   if (drained == drained_) return;
@@ -95,7 +99,8 @@ void LocalDrains::drain_failed_regions() {
   if (failed.size() == regions_.size()) failed.clear();
   drain_at_ms_ = failed;
   for (const auto& [region, due_ms] : failed) {
-    if (due_ms <= now_ms && !drained_.contains(region)) set_drain(region, LocalDrain::kGradual);
+    if (due_ms <= now_ms && !drained_.contains(region))
+      set_drain(region, steering::Drain{.is_withheld = true});
   }
 }
 

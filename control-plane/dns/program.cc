@@ -91,9 +91,13 @@ Result<void> DnsServerProgram::init_zone() {
         health_monitor_ != nullptr && (stream_ == nullptr || !stream_->is_leader_reachable());
     return decides ? health_monitor_->failed_regions() : std::vector<std::string>();
   };
-  local_drains_ = std::make_unique<LocalDrains>(LocalDrains::Dependencies{
-      *loop_, data_folder_of(config_), leaderless_failures,
-      [this](const LocalDrainsByRegion& drains) { zones_->set_local_drains(drains); }, process_logger()});
+  local_drains_ = std::make_unique<LocalDrains>(
+      LocalDrains::Dependencies{*loop_, data_folder_of(config_), leaderless_failures,
+                                [this](const steering::Drains& drains) {
+                                  drains_.set_local(drains);
+                                  share_zone_version();
+                                },
+                                process_logger()});
   places_ = std::make_unique<geo::DatabaseReloader>(
       *loop_,
       [this](std::shared_ptr<const geo::GeoLocator> locator) {
@@ -147,7 +151,8 @@ Result<void> DnsServerProgram::start_health_monitor() {
            },
        .name = name_,
        .on_outdated_changed = [this] { publish_zone(); },
-       .control_nodes = control_nodes_});
+       .control_nodes = control_nodes_,
+       .on_neighbour_drains = std::bind_front(&EffectiveDrains::set_neighbours, &drains_)});
   if (!votes) return Failure(votes.error());
   health_monitor_ = *std::move(votes);
   return {};
@@ -159,7 +164,7 @@ Result<void> DnsServerProgram::connect_to_control_plane() {
   places_->load_at_startup(config::to_geo_database_sources(config_.geo, {}));
   set_health_verdicts(std::move(saved->verdicts));
   if (health_monitor_ != nullptr) health_monitor_->set_edges(std::move(saved->edges));
-  zones_->set_draining_regions(std::move(saved->draining));
+  drains_.set_logged(std::move(saved->drains));
   if (const Result<void> applied = apply_steering_map(saved->map); !applied)
     process_logger().warning("cannot read the saved map, so the control plane's next one replaces it: " +
                              applied.error().context);
@@ -173,7 +178,7 @@ Result<void> DnsServerProgram::connect_to_control_plane() {
            [this](const std::vector<wire::RegionHealthVerdict>& verdicts) {
              apply_control_plane_update(verdicts);
            },
-       .draining = [this](const std::vector<std::string>& regions) { on_draining_regions(regions); },
+       .draining = [this](const steering::LoggedDrains& drains) { on_logged_drains(drains); },
        .map = [this](const std::shared_ptr<const std::string>& text) { on_steering_map(text); },
        .edges = [this](const std::vector<probe::ObservedEdge>& edges) { apply_control_plane_update(edges); },
        .own_steering = [this](bool is_held) { on_held_state(is_held); }},
@@ -222,9 +227,16 @@ void DnsServerProgram::set_health_verdicts(std::vector<wire::RegionHealthVerdict
   health_monitor_->set_leader_verdicts(std::move(verdicts));
 }
 
-void DnsServerProgram::on_draining_regions(const std::vector<std::string>& regions) {
-  zones_->set_draining_regions(regions);
-  writes_->save("the drained regions", [this, regions] { return save_draining_regions(folder_, regions); });
+void DnsServerProgram::on_logged_drains(const steering::LoggedDrains& drains) {
+  drains_.set_logged(drains);
+  share_zone_version();
+  writes_->save("the drained regions", [this, drains] { return save_logged_drains(folder_, drains); });
+}
+
+void DnsServerProgram::share_zone_version() {
+  if (health_monitor_ == nullptr || zone_config_ == nullptr) return;
+  health_monitor_->set_zone_version(
+      {zone_config_->serial, zone_config_->checksum, is_state_held_, drains_.own()});
 }
 
 void DnsServerProgram::on_steering_map(const std::shared_ptr<const std::string>& text) {
@@ -261,11 +273,10 @@ void DnsServerProgram::set_fleet_config(config::FleetZoneConfig new_config) {
   local_drains_->set_fleet_config(new_config.fleet);
   for (const std::string& warning : new_config.warnings) process_logger().warning(warning);
   new_config.serial = advance_soa_serial(new_config.checksum);
-  zone_version_ = {new_config.serial, new_config.checksum, zone_version_.is_held};
-  if (health_monitor_ != nullptr) health_monitor_->set_zone_version(zone_version_);
   process_logger().info("loaded the zone with serial " + std::to_string(new_config.serial));
   keep_former_names(new_config);
   zone_config_ = std::make_shared<const config::FleetZoneConfig>(std::move(new_config));
+  share_zone_version();
   if (health_monitor_ == nullptr) {
     zones_->set_input_and_rebuild(zone_config_);
   } else {
@@ -343,6 +354,9 @@ Result<void> DnsServerProgram::start_heartbeat() {
       report.resolved_regions =
           zone_->answer_times().recent_regions(static_cast<std::uint32_t>(loop_->wall_ms() / 1000));
     report.drains = local_drains_->ages_ms();
+    for (const auto& [region, drain] : drains_.own().local) {
+      if (!drain.is_withheld) report.ordered_drains.push_back(region);
+    }
     report.ramps = zones_->ramps();
     report.geo_gap = geo_status_->steering_gap();
     report.old_geo_files = geo_status_->old_files(loop_->wall_ms());
@@ -368,8 +382,8 @@ Result<void> DnsServerProgram::start_heartbeat() {
 
 void DnsServerProgram::on_held_state(bool is_held) {
   zones_->set_own_steering(is_held);
-  zone_version_.is_held = is_held;
-  if (health_monitor_ != nullptr && zone_config_ != nullptr) health_monitor_->set_zone_version(zone_version_);
+  is_state_held_ = is_held;
+  share_zone_version();
 }
 
 void DnsServerProgram::publish_zone() {

@@ -8,6 +8,7 @@
 #include "config/schema/dns_config.h"
 #include "control-plane/dns/address_follower.h"
 #include "control-plane/dns/control_heartbeat.h"
+#include "control-plane/dns/effective_drains.h"
 #include "control-plane/dns/fleet_event_stream.h"
 #include "control-plane/dns/former_addresses.h"
 #include "control-plane/dns/former_names.h"
@@ -66,7 +67,8 @@ class DnsServerProgram {
   void apply_control_plane_update(const wire::FleetConfigVersion& new_config);
   void apply_control_plane_update(const std::vector<wire::RegionHealthVerdict>& verdicts);
   void apply_control_plane_update(const std::vector<probe::ObservedEdge>& edges);
-  void on_draining_regions(const std::vector<std::string>& regions);
+  void on_logged_drains(const steering::LoggedDrains& drains);
+  void share_zone_version();
   void set_health_verdicts(std::vector<wire::RegionHealthVerdict> verdicts);
   void on_steering_map(const std::shared_ptr<const std::string>& text);
   // Parses and applies the leader's steering map; empty `text` means that there is none.
@@ -98,9 +100,10 @@ class DnsServerProgram {
   SoaSerial serial_;
   std::unique_ptr<RetriedWrites> writes_;
   std::unique_ptr<ZoneUpdater> zones_;
+  EffectiveDrains drains_{[this](const auto& drains, bool differ) { zones_->set_drains(drains, differ); }};
   std::unique_ptr<LocalDrains> local_drains_;
   std::shared_ptr<const config::FleetZoneConfig> zone_config_;
-  probe::ZoneVersion zone_version_;
+  bool is_state_held_ = false;  // see probe::ZoneVersion
   FormerAddresses addresses_;
   std::unique_ptr<DeferredCall> release_addresses_;
   std::unique_ptr<geo::DatabaseReloader> places_;

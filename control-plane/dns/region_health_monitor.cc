@@ -88,6 +88,15 @@ bool hears_newer_zone(const probe::GossipingHealthObserver& observer, bool is_le
                              });
 }
 
+std::vector<steering::DrainState> neighbour_drains(const probe::GossipingHealthObserver& observer) {
+  std::vector<steering::DrainState> states;
+  if (observer.gossip() == nullptr) return states;
+  for (probe::ZoneVersion& each : observer.gossip()->zone_versions()) {
+    if (each.drains) states.push_back(*std::move(each.drains));
+  }
+  return states;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<RegionHealthMonitor>> RegionHealthMonitor::create(const config::DnsConfig& config,
@@ -252,6 +261,9 @@ void RegionHealthMonitor::count_health_votes() {
   const bool is_leader_reachable = deps_.is_leader_reachable();
   if (has_control_) persist_ever_reachable_regions();
   set_zone_outdated(has_control_ && hears_newer_zone(*observer_, is_leader_reachable));
+  // Without `control`, no leader would extend a local drain either.
+  deps_.on_neighbour_drains(has_control_ && !is_leader_reachable ? std::optional(neighbour_drains(*observer_))
+                                                                 : std::nullopt);
   observer_->set_expected_regions(expected_, unreached_by_all_);
   const std::vector<verdicts::ObserverReport> observer_reports = collect_reports();
   update_unreached_regions(observer_reports, unreached_by_all_);

@@ -16,8 +16,10 @@ constexpr std::string_view kFleetConfigFile = "/fleet.yaml";
 constexpr std::string_view kVerdicts = "/verdicts.json";
 // File with this node's own health verdicts, one per line.
 constexpr std::string_view kOwnVerdicts = "/own-verdicts.json";
-constexpr std::string_view kDraining = "/draining";  // file with the draining regions, one per line
-constexpr std::string_view kEdges = "/edges.json";   // file with the edges to probe, one per line
+// File with the draining regions, one per line. A last line of JSON has their details; releases that lack it
+// take it for an unknown region.
+constexpr std::string_view kDraining = "/draining";
+constexpr std::string_view kEdges = "/edges.json";  // file with the edges to probe, one per line
 
 // File with the regions that have answered probes, one per line.
 constexpr std::string_view kReached = "/reached";
@@ -90,7 +92,12 @@ Result<SavedControlPlaneState> read_saved_state(const std::string& folder) {
   saved.verdicts = *std::move(verdicts);
   Result<std::vector<std::string>> draining = read_lines(folder + std::string(kDraining));
   if (!draining) return Failure(draining.error());
-  saved.draining = *std::move(draining);
+  for (const std::string& line : *draining) {
+    if (!line.starts_with('{'))
+      saved.drains.regions.try_emplace(line);
+    else if (const Result<wire::Json> json = wire::Json::parse(line))
+      saved.drains = steering::parse_drain_state(*json).logged;
+  }
   Result<std::optional<std::string>> map = read_private_file(folder + std::string(kMap), kMaxLinesBytes);
   if (!map) return Failure(map.error());
   saved.map = std::move(*map).value_or("");
@@ -167,10 +174,12 @@ Result<void> save_observer_group(const std::string& folder, std::string_view tex
   return write_private_file(folder + std::string(kObserverGroup), text);
 }
 
-Result<void> save_draining_regions(const std::string& folder, const std::vector<std::string>& regions) {
-  std::string lines;
-  for (const std::string& region : regions) lines += region + "\n";
-  return write_private_file(folder + std::string(kDraining), lines);
+Result<void> save_logged_drains(const std::string& folder, const steering::LoggedDrains& drains) {
+  std::string lines, details;
+  for (const auto& [region, drain] : drains.regions) lines += region + "\n";
+  wire::JsonWriter writer(details);
+  write(steering::DrainState{drains}, writer);
+  return write_private_file(folder + std::string(kDraining), lines + details + "\n");
 }
 
 Result<void> save_steering_map(const std::string& folder, std::string_view text) {

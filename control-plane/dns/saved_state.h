@@ -12,6 +12,7 @@
 #include "lib/base/result.h"
 #include "lib/probe/observed_edges.h"
 #include "lib/recovery/retained_state.h"
+#include "lib/steering/drain_state.h"
 #include "lib/steering/map.h"
 #include "lib/wire/verdict.h"
 
@@ -22,8 +23,8 @@ namespace meridian::name_server {
 struct SavedControlPlaneState {
   std::string fleet_config_text;  // fleet configuration text; empty if none was saved
   std::vector<wire::RegionHealthVerdict> verdicts;
-  std::vector<std::string> draining;  // names of the draining regions
-  std::string map;                    // the leader's serialized steering map; empty if there is none
+  steering::LoggedDrains drains;
+  std::string map;  // the leader's serialized steering map; empty if there is none
   std::vector<probe::ObservedEdge> edges;
 };
 [[nodiscard]] Result<SavedControlPlaneState> read_saved_state(const std::string& folder);
@@ -48,8 +49,8 @@ struct SavedControlPlaneState {
 // Reads the serialized probe::ObserverDiscoveryResponse. Returns an empty string if none was saved.
 [[nodiscard]] Result<std::string> read_observer_group(const std::string& folder);
 [[nodiscard]] Result<void> save_observer_group(const std::string& folder, std::string_view text);
-[[nodiscard]] Result<void> save_draining_regions(const std::string& folder,
-                                                 const std::vector<std::string>& regions);
+[[nodiscard]] Result<void> save_logged_drains(const std::string& folder,
+                                              const steering::LoggedDrains& drains);
 [[nodiscard]] Result<void> save_steering_map(const std::string& folder, std::string_view text);
 [[nodiscard]] Result<void> save_observed_edges(const std::string& folder,
                                                const std::vector<probe::ObservedEdge>& edges);

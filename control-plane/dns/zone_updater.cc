@@ -74,15 +74,9 @@ void ZoneUpdater::set_quic_probe_results(QuicProbeResults results) {
   schedule_rebuild();
 }
 
-void ZoneUpdater::set_draining_regions(std::vector<std::string> regions) {
-  if (regions == sources_.draining) return;
-  sources_.draining = std::move(regions);
-  sources_.has_changed = true;
-  schedule_rebuild();
-}
-
-void ZoneUpdater::set_local_drains(LocalDrainsByRegion drains) {
-  sources_.local_drains = std::move(drains);
+void ZoneUpdater::set_drains(steering::Drains drains, bool differ_from_log) {
+  sources_.drains = std::move(drains);
+  sources_.do_drains_differ = differ_from_log;
   sources_.has_changed = true;
   schedule_rebuild();
 }
@@ -208,13 +202,8 @@ ZoneUpdater::BuildResult ZoneUpdater::build_zone(BuildInputs sources, std::int64
     for (const wire::RegionHealthVerdict& verdict : sources.verdicts)
       control::steering::apply_health_verdict(verdict, snapshot);
   }
-  control::steering::mark_draining_regions(sources.draining, snapshot);
-  bool knows_more = sources.is_leader_restored;
-  for (Region& region : snapshot.regions) {
-    if (!sources.local_drains.contains(region.name)) continue;
-    knows_more = region.draining = true;
-    region.drains_at_once = sources.local_drains.at(region.name) == LocalDrain::kAtOnce;
-  }
+  control::steering::apply_drains(sources.drains, snapshot);
+  const bool knows_more = sources.is_leader_restored || sources.do_drains_differ;
   SteeringMap before = sources.map ? *sources.map : SteeringMap();
   if (sources.map == nullptr && !sources.data_folder.empty()) {
     if (auto saved = read_own_map(sources.data_folder, now_ms - kMaxSavedMapTtls * snapshot.ttl_ms)) {

@@ -11,7 +11,6 @@
 #include "config/schema/dns_config.h"
 #include "control-plane/dns/client_area_index.h"
 #include "control-plane/dns/http3_records.h"
-#include "control-plane/dns/local_drains.h"
 #include "control-plane/dns/zone.h"
 #include "control-plane/steering/map_follower.h"
 #include "lib/base/thread.h"
@@ -19,6 +18,7 @@
 #include "lib/net/loop/blocking_thread.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/net/loop/retried_writes.h"
+#include "lib/steering/drain_state.h"
 #include "lib/steering/map.h"
 #include "lib/wire/verdict.h"
 
@@ -46,10 +46,8 @@ class ZoneUpdater {
   // Sets the regions' health verdicts. Regions without a verdict count as healthy.
   void set_input_and_rebuild(std::vector<wire::RegionHealthVerdict> verdicts);
   void set_quic_probe_results(QuicProbeResults results);
-  // Sets the regions from which clients are gradually moved away.
-  void set_draining_regions(std::vector<std::string> regions);
-  // Sets the regions that are drained at this name server only.
-  void set_local_drains(LocalDrainsByRegion drains);
+  // Sets the regions from which clients are moved away; see EffectiveDrains::Callback.
+  void set_drains(steering::Drains drains, bool differ_from_log = false);
   // While true, the leader's map is not followed, because it comes from a restored log.
   void set_own_steering(bool is_own);
   // Sets the steering map from the control plane's leader. With nullptr, the map is computed locally.
@@ -74,8 +72,8 @@ class ZoneUpdater {
     std::shared_ptr<const config::FleetZoneConfig> zone_config;
     std::shared_ptr<const ClientAreaIndex> areas;
     std::vector<wire::RegionHealthVerdict> verdicts;
-    std::vector<std::string> draining;
-    LocalDrainsByRegion local_drains;
+    steering::Drains drains;
+    bool do_drains_differ = false;    // from those that the leader's map reflects
     bool is_leader_restored = false;  // true if set_own_steering() was on at any time since the last build
     control::steering::MapFollower follower;
     std::string data_folder;

@@ -55,12 +55,20 @@ void FailbackController::update_drains() {
   if (appending_ > 0) return;
   const std::shared_ptr<const ClusterState> state = deps_.log.state();
   const SteeringState::Drains& drains = state->steering_state().drains();
+  const std::set<std::string> failed =
+      is_manual_ ? find_failed_regions(*state, deps_.maps) : std::set<std::string>();
   std::set<std::string> regions = find_drains_to_adopt();
-  if (is_manual_) regions.merge(find_failed_regions(*state, deps_.maps));
+  regions.insert_range(failed);
   for (const std::string& region : regions) {
+    const bool is_withheld = is_manual_ && (failed.contains(region) || !deps_.has_ordered_drain(region));
     // Only a withheld region must outlast an operator's drain that has an end.
-    if (!drains.contains(region) || (is_manual_ && drains.at(region).drain.until_ms))
-      append_drain({.region = region, .draining = true, .until_ms = std::nullopt, .is_withheld = is_manual_});
+    if (drains.contains(region) && !(is_withheld && drains.at(region).drain.until_ms)) continue;
+    // The clients have left a region whose failure only the name servers have seen, but this leader's map
+    // still has them there.
+    append_drain({.region = region,
+                  .until_ms = std::nullopt,
+                  .at_once = is_withheld && !failed.contains(region),
+                  .is_withheld = is_withheld});
   }
   end_undrained_regions();
 }

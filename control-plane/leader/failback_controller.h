@@ -27,6 +27,7 @@ class FailbackController final : private LogObserver {
     std::function<std::set<std::string>()> name_server_drains;
     std::function<bool(const std::string& region)> has_local_drain;  // at any name server
     std::function<void(const std::string& region, std::int64_t wall_ms)> on_restore;
+    std::function<bool(const std::string& region)> has_ordered_drain;  // an operator's, at any name server
   };
 
   explicit FailbackController(Dependencies deps);

@@ -22,13 +22,16 @@ bool affects_steering(const LogEntry& entry) {
 }
 
 // Returns the regions that an operator is draining, or whose edges are all draining.
-std::vector<std::string> draining_regions(const ClusterState& state) {
+meridian::steering::Drains find_drains(const ClusterState& state) {
   meridian::steering::DrainingRegions regions;
   for (const auto& [name, edge] : state.membership().edges()) {
     if (edge.has_joined()) regions.set_edge(name, edge.region, edge.draining);
   }
-  for (const auto& [region, record] : state.steering_state().drains()) regions.apply_drain(record.drain);
-  return regions.region_names();
+  meridian::steering::Drains drains;
+  for (const std::string& region : regions.region_names()) drains.try_emplace(region);
+  for (const auto& [region, record] : state.steering_state().drains())
+    drains[region] = {record.drain.at_once, record.drain.is_withheld};
+  return drains;
 }
 
 }  // namespace
@@ -69,10 +72,7 @@ SteeringSnapshot SteeringMapController::current_steering_inputs() const {
     for (const auto& [region, kept] : state.region_health_verdicts().verdicts_by_region())
       steering::apply_health_verdict(kept.verdict, now);
   }
-  steering::mark_draining_regions(draining_regions(state), now);
-  const SteeringState::Drains& drains = state.steering_state().drains();
-  for (steering::Region& region : now.regions)
-    region.drains_at_once = drains.contains(region.name) && drains.at(region.name).drain.at_once;
+  steering::apply_drains(find_drains(state), now);
   load_.measured_client_load().apply_to_snapshot(now);
   return now;
 }

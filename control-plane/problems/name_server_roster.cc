@@ -371,6 +371,12 @@ std::vector<std::int64_t> NameServerRoster::ramp_starts_ms(const std::string& re
   return starts;
 }
 
+bool NameServerRoster::has_ordered_drain(const std::string& region) const {
+  return std::ranges::any_of(processes_, [&](const auto& each) {
+    return std::ranges::contains(each.second.report.ordered_drains, region);
+  });
+}
+
 bool NameServerRoster::has_local_drain(const std::string& region) const {
   return std::any_of(processes_.begin(), processes_.end(),
                      [&](const auto& each) { return each.second.report.drains.contains(region); });

@@ -58,6 +58,8 @@ class NameServerRoster {
   std::vector<std::int64_t> ramp_starts_ms(const std::string& region, std::int64_t now_ms) const;
   // Returns the regions that at least half of the reporting name servers drain.
   std::set<std::string> common_drains(std::int64_t now_ms) const;
+  // Returns true if an operator has drained the region at any name server.
+  bool has_ordered_drain(const std::string& region) const;
   // Returns the regions whose addresses resolvers have just got.
   std::set<std::string> resolved_regions(std::int64_t now_ms) const;
   // Returns the clocks of the reporting name servers, by name.

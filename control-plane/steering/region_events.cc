@@ -26,9 +26,13 @@ void apply_health_verdict(const wire::RegionHealthVerdict& verdict, SteeringSnap
   set_faults(verdict.faults, *region);
 }
 
-void mark_draining_regions(std::span<const std::string> regions, SteeringSnapshot& to) {
-  for (Region& region : to.regions)
-    region.draining = std::find(regions.begin(), regions.end(), region.name) != regions.end();
+void apply_drains(const meridian::steering::Drains& drains, SteeringSnapshot& to) {
+  for (Region& region : to.regions) {
+    const auto drain = drains.find(region.name);
+    region.draining = drain != drains.end();
+    region.drains_at_once = region.draining && drain->second.at_once;
+    region.is_withheld = region.draining && drain->second.is_withheld;
+  }
 }
 
 SteeringSnapshot with_region_health_and_drains(const SteeringSnapshot& now, SteeringSnapshot other) {
@@ -43,6 +47,7 @@ SteeringSnapshot with_region_health_and_drains(const SteeringSnapshot& now, Stee
     region.unreachable_from = known->unreachable_from;
     region.draining = known->draining;
     region.drains_at_once = known->drains_at_once;
+    region.is_withheld = known->is_withheld;
     set_faults(known->faults, region);
   }
   return other;

@@ -1,17 +1,15 @@
 #pragma once
 
-#include <span>
-#include <string>
-
 #include "control-plane/steering/snapshot.h"
+#include "lib/steering/drain_state.h"
 
 // Applies runtime events (health verdicts and drains) to the regions of a steering snapshot.
 namespace meridian::control::steering {
 
 // Applies a health verdict to its region. Does nothing if the snapshot has no such region.
 void apply_health_verdict(const wire::RegionHealthVerdict& verdict, SteeringSnapshot& to);
-// Marks exactly the named regions as draining.
-void mark_draining_regions(std::span<const std::string> regions, SteeringSnapshot& to);
+// Marks exactly these regions as draining.
+void apply_drains(const meridian::steering::Drains& drains, SteeringSnapshot& to);
 
 // Copies the time, health verdicts and drains from the snapshot `now` into `other`, and returns it. `other`
 // may come from a different fleet configuration.

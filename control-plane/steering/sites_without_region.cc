@@ -72,11 +72,14 @@ std::vector<std::string> find_sites_that_need(const Region& drained, const Steer
     };
     return std::ranges::any_of(std::array{AF_INET, AF_INET6}, [&](int family) {
       const health::ServiceRank own = rank(drained, family);
+      const auto is_preferred = [&](const Region& other) {
+        return other.wants_clients() || (other.is_in_reserve() && !drained.is_in_reserve());
+      };
       return own < health::ServiceRank::kDead &&
              std::ranges::none_of(
                  now.regions,
                  [&](const Region& other) {
-                   return rank(other, family) < own || (rank(other, family) == own && other.wants_clients());
+                   return rank(other, family) < own || (rank(other, family) == own && is_preferred(other));
                  });
     });
   });

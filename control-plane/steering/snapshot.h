@@ -39,8 +39,11 @@ struct Region {
   bool draining = false;
   std::vector<wire::AddressFault> faults = {};  // address faults; `capacity` already accounts for them
   bool drains_at_once = false;                  // the drain moves all clients in one step
+  bool is_withheld = false;                     // the drain is that of manual failback
 
   bool wants_clients() const { return health == RegionHealthState::kUp && !draining && weight > 0; }
+  // Nobody has asked that such a region be kept free, so it takes clients before a drained or ill one does.
+  bool is_in_reserve() const { return health == RegionHealthState::kUp && is_withheld && weight > 0; }
 };
 
 // A group of sites that may be served from the same set of regions.

@@ -29,12 +29,14 @@ unsigned parts_at(const std::vector<RegionTrafficShare>& at, SteeringModel::Regi
   return 0;
 }
 
-// Returns true if some of the open regions want clients, and all those were out of service in `before`.
-bool has_first_region_returned(const SteeringModel& model, const std::vector<bool>& is_open,
+// Returns true if some regions are preferred to the drained ones, and all those were out of service in
+// `before`.
+bool has_first_region_returned(const SteeringModel& model, const std::vector<unsigned>& retain_limit,
                                const SteeringMap& before) {
   bool has_returned = false;
-  for (std::size_t i = 0; i < is_open.size(); ++i) {
-    if (!is_open[i] || !model.regions()[i]->wants_clients()) continue;
+  for (std::size_t i = 0; i < retain_limit.size(); ++i) {
+    if (retain_limit[i] == 0 || !(model.regions()[i]->wants_clients() || model.regions()[i]->is_in_reserve()))
+      continue;
     const auto known = before.find_region_index(model.regions()[i]->name);
     if (!known || !before.regions()[*known].is_excluded) return false;
     has_returned = true;
@@ -62,10 +64,11 @@ TrafficAssignment::RegionLimits TrafficAssignment::make_region_limits(
   rules.all_dead = std::find(rules.is_open.begin(), rules.is_open.end(), true) == rules.is_open.end();
   if (rules.all_dead) rules.is_open = of.allows;
   // Slow start leaves clients where they are, which must not be a drained region.
-  bool has_drained = false, has_full_alternative = false;
+  bool has_drained = false, has_full_alternative = false, has_reserve = false;
   for (std::size_t i = 0; i < regions.size(); ++i) {
     if (!rules.is_open[i]) continue;
     has_drained = has_drained || regions[i]->draining;
+    has_reserve = has_reserve || regions[i]->is_in_reserve();
     has_full_alternative = has_full_alternative || (regions[i]->wants_clients() && ramps[i] == 100);
   }
   const bool uses_slow_start = has_full_alternative || !has_drained;
@@ -77,7 +80,8 @@ TrafficAssignment::RegionLimits TrafficAssignment::make_region_limits(
     is_any_well = is_any_well || rules.accept_limit[i] > 0;
   }
   for (std::size_t i = 0; i < regions.size() && !is_any_well; ++i) {
-    if (rules.is_open[i]) rules.accept_limit[i] = rules.retain_limit[i] = SteeringMap::kParts;
+    if (rules.is_open[i] && (regions[i]->is_in_reserve() || !has_reserve))
+      rules.accept_limit[i] = rules.retain_limit[i] = SteeringMap::kParts;
   }
   return rules;
 }
@@ -96,7 +100,7 @@ void TrafficAssignment::import_previous_map(const SteeringMap& before) {
   // A drained region that was the last resort loses its clients at once.
   std::vector<bool> leaves_drained(rules_.size());
   for (std::size_t i = 0; i < rules_.size(); ++i)
-    leaves_drained[i] = has_first_region_returned(model_, rules_[i].is_open, before);
+    leaves_drained[i] = has_first_region_returned(model_, rules_[i].retain_limit, before);
   for (std::size_t i = 0; i < cells_.size(); ++i) {
     Cell& cell = cells_[i];
     if (!ids.empty()) {

@@ -21,6 +21,8 @@ constexpr std::size_t kMaxSecrets = 8;
 // Maximum length of a failure reason in a gossip message. The full text is in the observer's own metrics and
 // logs.
 constexpr std::size_t kMaxWhyBytes = 120;
+// Each datagram repeats the drains, and must keep room for an observation.
+constexpr std::size_t kMaxDrainBytes = 500;
 
 Failure bad(std::string why) { return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(why)); }
 
@@ -54,6 +56,12 @@ std::string serialize_message(const NeighbourMessage& message) {
   if (message.zone)
     writer.key("serial").number(message.zone->serial).key("checksum").number(message.zone->checksum);
   if (message.zone && message.zone->is_held) writer.key("held").boolean(true);
+  if (message.zone && message.zone->drains) {
+    std::string drains;
+    wire::JsonWriter drains_writer(drains);
+    write(*message.zone->drains, drains_writer);
+    if (drains.size() <= kMaxDrainBytes) writer.key("drains").raw_json(drains);
+  }
   write(message.view, writer.key("sight"));
   writer.end_object();
   return text;
@@ -73,6 +81,8 @@ Result<NeighbourMessage> parse_message(std::string_view text) {
     message.zone = {static_cast<std::uint32_t>(fields.read_number("serial", UINT32_MAX)),
                     static_cast<std::uint32_t>(fields.read_number("checksum", UINT32_MAX)),
                     fields.read_bool_or("held", false)};
+  if (const wire::Json* const drains = json->find("drains"); drains != nullptr && message.zone)
+    message.zone->drains = steering::parse_drain_state(*drains);
   if (const wire::Json* const view_json = fields.read_object("sight")) {
     Result<wire::ObserverHealthReport> seen = wire::parse_health_view(*view_json);
     if (!seen) return Failure(seen.error());

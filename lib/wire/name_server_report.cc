@@ -14,7 +14,8 @@ namespace meridian::wire {
 namespace {
 
 constexpr std::array kNameLists = {std::pair("removed_names", &NameServerReport::removed_names),
-                                   std::pair("former_names", &NameServerReport::former_names)};
+                                   std::pair("former_names", &NameServerReport::former_names),
+                                   std::pair("ordered_drains", &NameServerReport::ordered_drains)};
 
 constexpr std::size_t kMaxResolvedRegions = 256;
 

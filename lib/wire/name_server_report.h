@@ -53,6 +53,7 @@ struct NameServerReport {
   std::vector<std::string> former_names = {};  // the same, for names that this server still answers
   // The regions whose addresses resolvers have got within the last three seconds.
   std::vector<std::string> resolved_regions = {};
+  std::vector<std::string> ordered_drains = {};  // those of `drains` that are not from manual failback
   bool operator==(const NameServerReport&) const = default;
 };
 

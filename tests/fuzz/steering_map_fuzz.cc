@@ -1,11 +1,20 @@
 #include "lib/base/check.h"
+#include "lib/steering/drain_state.h"
 #include "lib/steering/map.h"
 
-// Maps that DNS nodes read: everybody is served, and the map can be written and means the same then.
+// Maps that DNS nodes read: everybody is served, and the map can be written and means the same then. So do
+// the drains that their neighbours send.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace meridian;
   using namespace meridian::steering;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
+  if (const auto json = wire::Json::parse(text)) {
+    std::string written;
+    wire::JsonWriter writer(written);
+    write(parse_drain_state(*json), writer);
+    const auto read = wire::Json::parse(written);
+    CHECK(read && parse_drain_state(*read) == parse_drain_state(*json));
+  }
   const auto map = parse_steering_map(text);
   if (!map) return 0;
   for (SteeringMap::ClassId of = 0; of < map->site_classes().size(); ++of) {

@@ -24,14 +24,14 @@ Failure not_a_map(const std::string& why) {
 Result<void> apply_region_states(const wire::Json& answer, control::steering::SteeringSnapshot& to) {
   const wire::Json* const regions = answer.find("regions");
   if (regions == nullptr) return not_a_map("`regions` is missing");
-  std::vector<std::string> draining;
+  steering::Drains drains;
   for (const wire::Json& region : regions->items()) {
     const Result<wire::RegionHealthVerdict> verdict = wire::parse_verdict(region);
     if (!verdict) return not_a_map(verdict.error().context);
     apply_health_verdict(*verdict, to);
-    if (json_member_text(region, "draining") == "true") draining.push_back(verdict->region);
+    if (json_member_text(region, "draining") == "true") drains.try_emplace(verdict->region);
   }
-  mark_draining_regions(draining, to);
+  apply_drains(drains, to);
   return {};
 }
 

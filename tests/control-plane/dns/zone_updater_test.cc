@@ -157,9 +157,9 @@ TEST_F(ZoneKeeperTest, ClientsLeaveARegionThatDrains) {
   keeper_.set_input_and_rebuild(fleet());
   keeper_.build_first_zone();
   EXPECT_EQ(addresses_of("shop"), std::vector{1});
-  keeper_.set_draining_regions({"eu"});
+  keeper_.set_drains({{"eu", {}}});
   EXPECT_TRUE(comes_to(2));
-  keeper_.set_draining_regions({});
+  keeper_.set_drains({});
   EXPECT_TRUE(comes_to(1));
 }
 
@@ -176,7 +176,7 @@ TEST_F(ZoneKeeperTest, ClientsSentByHandLeaveARegionThatServesNobodyElse) {
   keeper_.set_input_and_rebuild(std::vector<wire::RegionHealthVerdict>());
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{2});
-  keeper_.set_draining_regions({"us"});
+  keeper_.set_drains({{"us", {}}});
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{1});
 }
@@ -289,8 +289,8 @@ class RestartableServer {
   }
   void learn(Knowledge known) {
     zones_->set_input_and_rebuild(known.is_eu_dead ? dead("eu") : std::vector<wire::RegionHealthVerdict>());
-    zones_->set_local_drains(known.is_eu_drained ? LocalDrainsByRegion{{"eu", LocalDrain::kGradual}}
-                                                 : LocalDrainsByRegion());
+    zones_->set_drains(known.is_eu_drained ? steering::Drains{{"eu", {}}} : steering::Drains(),
+                       known.is_eu_drained);
   }
   std::string own_map_file() const { return folder_.path() + "/own-map"; }
   // Returns how many of 200 networks are sent to eu.

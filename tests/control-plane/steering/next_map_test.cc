@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <ranges>
 
 #include "tests/control-plane/steering/checkers.h"
 #include "tests/control-plane/steering/fleets.h"
@@ -41,6 +42,29 @@ SteeringMap after_ttls(SteeringMap map, SteeringSnapshot& fleet, int count) {
     map = compute_next_steering_map(map, fleet);
   }
   return map;
+}
+
+TEST(Next, ClientsUseServingRegionsThenWithheldOnesAndOnlyThenDrainedOnes) {
+  for (unsigned seed = 0; seed < 40; ++seed) {
+    Dice dice(seed);
+    SteeringSnapshot fleet = three_regions();
+    SteeringMap map = compute_next_steering_map({}, fleet);
+    for (int change = 0; change < 3; ++change) {
+      std::map<std::string, std::size_t> ranks;
+      for (Region& region : fleet.regions) {
+        const std::size_t rank = ranks[region.name] = dice.below(4);
+        region.draining = rank > 0;
+        region.is_withheld = rank == 1;
+        region.health = rank == 3 ? RegionHealthState::kDead : RegionHealthState::kUp;
+      }
+      map = after_ttls(map, fleet, 6);
+      const std::size_t best = std::ranges::min(ranks | std::views::values);
+      for (const char* const name : {"MA", "KH", "AR-buenos-aires"}) {
+        for (const RegionTrafficShare& share : map.region_shares(0, area(name)))
+          EXPECT_EQ(ranks[map.regions()[share.region].name], best) << seed << " " << name;
+      }
+    }
+  }
 }
 
 TEST(Next, ServesEachAreaFromTheNearestRegion) {

@@ -179,6 +179,49 @@ def test_outdated_name_server_without_a_healthy_address_sends_resolvers_to_its_n
     until(lambda: "status: SERVFAIL" in (now := answers())[0] and "192.0.2.99" in now[1])
 
 
+@pytest.mark.long
+def test_two_edges_exchange_their_addresses(machines):  # noqa: F811
+    def peers():
+        edges = json.loads(machines.must("control", "meridian edge list --output json"))["edges"]
+        return {edge["name"]: edge["peer"].rpartition(":")[0] for edge in edges if edge["state"] == "up" and edge.get("peer")}
+
+    _, token, _ = init(machines)
+    for name in ("fra-1", "fra-2"):
+        machines.start(name, f"meridian-edge --join {token}")
+    until(lambda: peers() == {name: MACHINES[name] for name in ("fra-1", "fra-2")})
+    exchanged = {"fra-1": MACHINES["fra-2"], "fra-2": MACHINES["fra-1"]}
+    for name, address in exchanged.items():
+        machines.must(name, f"ip address add {address}/32 dev eth0 && ip address delete {MACHINES[name]}/32 dev eth0")
+    for name in (*exchanged, "control"):
+        machines.must(name, "ip neighbour flush all")
+    until(lambda: peers() == exchanged)
+
+
+@pytest.mark.long
+def test_a_name_server_that_has_missed_a_drain_learns_it_from_its_neighbour(machines):  # noqa: F811
+    def answers(server):
+        return resolve(machines, MACHINES[server])
+
+    control, edge_token, token = init(machines)
+    fleet = json.loads((machines.folder / "fleet.yaml").read_text())
+    fleet["regions"].append({"name": "us", "country": "US", "addresses": [MACHINES["nyc-1"]]})
+    (machines.folder / "fleet.yaml").write_text(json.dumps(fleet))
+    machines.must("control", "meridian config apply fleet.yaml --yes")
+    for name in ("fra-1", "nyc-1"):
+        machines.start(name, f"meridian-edge --join {edge_token}")
+    absent, _ = (machines.start(name, f"meridian-dns --join {token}") for name in NAME_SERVERS)
+    absent.wait_for_error("receiving messages from neighbour")
+    until(lambda: all(each["health"] == "up" for each in json.loads(machines.must("control", "meridian region list --output json"))["regions"]))
+    until(lambda: answers("ns1") == answers("fra-2") != [])
+    used, spare = ("eu", "nyc-1") if answers("ns1") == [MACHINES["fra-1"]] else ("us", "fra-1")
+    absent.stop()
+    machines.must("control", f"meridian region drain {used} --now")
+    until(lambda: answers("fra-2") == [MACHINES[spare]])
+    control.stop()
+    machines.start("ns1", f"meridian-dns --join {token}")
+    until(lambda: answers("ns1") == [MACHINES[spare]])
+
+
 def test_a_removed_name_is_reported_while_resolvers_ask_for_it(machines):  # noqa: F811
     def ask(*labels):
         printed = machines.run("world", f"dig +tries=1 +timeout=1 @{MACHINES['ns1']} " + " ".join(f"{each}.cdn.test" for each in labels))

@@ -93,7 +93,7 @@ class NameServer final : public Program {
       monitor_->set_leader_verdicts(verdicts);
       CHECK(name_server::save_leader_verdicts(folder_, verdicts));
     };
-    callbacks.draining = [this](const auto& regions) { zones_.set_draining_regions(regions); };
+    callbacks.draining = [this](const auto& drains) { zones_.set_drains(drains.regions); };
     callbacks.map = [this](const std::shared_ptr<const std::string>& text) {
       set_map(text ? *text : "");
       CHECK(name_server::save_steering_map(folder_, text ? *text : ""));

@@ -36,7 +36,7 @@ void NameServer::start(const Edition& edition, std::span<const std::string> regi
   running.told = own_.merge_with_leader_verdicts(leaders_, hears_leader_);
   running.zones->set_input_and_rebuild(places());
   running.zones->set_input_and_rebuild(running.told);
-  running.zones->set_draining_regions(draining_);
+  running.zones->set_drains(draining_);
   running.zones->set_leader_steering_map(map_);
   use(edition);
   running.zones->build_first_zone();
@@ -67,8 +67,8 @@ void NameServer::follow(const std::shared_ptr<const control::ClusterState>& stat
   own_.import_verdicts(leaders_, now_ms());
   tell_zones();
   draining_.clear();
-  for (const auto& [region, kept] : state->steering_state().drains()) draining_.push_back(region);
-  running_->zones->set_draining_regions(draining_);
+  for (const auto& [region, kept] : state->steering_state().drains()) draining_.try_emplace(region);
+  running_->zones->set_drains(draining_);
   const std::shared_ptr<const std::string>& text = state->steering_state().steering_map_assembler().text();
   const std::shared_ptr<const steering::SteeringMap> map = text == nullptr ? nullptr : read_map_(*text);
   if (map == map_) return;
