@@ -21,9 +21,8 @@ FullPacketProbe::FullPacketProbe(EventLoop& loop, std::unique_ptr<Stream> stream
       timer_(loop, [this] { finish(); }) {
   // The wait ends before the retransmission timeout.
   constexpr std::int64_t kJitterMs = 150;
-  // Many servers reject empty lines. They log the request line, but not the header.
-  std::string padding =
-      expects_tls ? "\x16\x03\x01\x10\x01" : "OPTIONS /.well-known/meridian/padding HTTP/1.0\r\nPadding: ";
+  // Many servers reject empty lines, and some pass a request with unfinished headers to the app.
+  std::string padding = expects_tls ? "\x16\x03\x01\x10\x01" : "OPTIONS /.well-known/meridian/padding?";
   padding.resize(kProbePaddingBytes, 'x');
   const iovec part{padding.data(), padding.size()};
   stream_->write(&part, 1);

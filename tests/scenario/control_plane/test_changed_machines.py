@@ -211,7 +211,7 @@ def test_a_name_server_that_has_missed_a_drain_learns_it_from_its_neighbour(mach
         machines.start(name, f"meridian-edge --join {edge_token}")
     absent, _ = (machines.start(name, f"meridian-dns --join {token}") for name in NAME_SERVERS)
     absent.wait_for_error("receiving messages from neighbour")
-    until(lambda: all(each["health"] == "up" for each in json.loads(machines.must("control", "meridian region list --output json"))["regions"]))
+    until(lambda: all(each["state"] == "up" for each in json.loads(machines.must("control", "meridian region list --output json"))["regions"]))
     until(lambda: answers("ns1") == answers("fra-2") != [])
     used, spare = ("eu", "nyc-1") if answers("ns1") == [MACHINES["fra-1"]] else ("us", "fra-1")
     absent.stop()
