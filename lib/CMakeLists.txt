@@ -17,7 +17,7 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
 endif()
 meridian_module(meridian_wire UNIT lib_hot DIR wire
   COLD area_traffic block edge_condition event event_stream_parser fault_summary fleet_config fleet_entries fleet_join edge_record_view hot_object join json_object_reader json_format
-    rate_limit_usage steering_map_assembler managed_certificate name_server_report problem_catalogue purge purge_retention region_drain report rollout_plan secret site_traffic verdict
+    rate_limit_usage steering_map_assembler managed_certificate name_server_report problem_catalogue purge purge_retention region_drain drain_state report rollout_plan secret site_traffic verdict
   LINK meridian_base)
 meridian_module(meridian_stats UNIT lib_hot DIR stats
   COLD impairment_detector open_metrics_text process prometheus_text registry sourced_values table
@@ -46,13 +46,13 @@ meridian_module(meridian_representation UNIT lib_hot DIR representation LINK mer
 meridian_module(meridian_signing UNIT lib_hot DIR signing
   COLD aws_credentials key_file password_file
   LINK meridian_http meridian_wire OpenSSL::Crypto)
-meridian_module(meridian_probe UNIT lib_cold DIR probe LINK meridian_health meridian_http meridian_steering_map)
+meridian_module(meridian_probe UNIT lib_cold DIR probe LINK meridian_health meridian_http)
 meridian_module(meridian_acme UNIT lib_cold DIR acme LINK meridian_http meridian_wire)
 meridian_module(meridian_geo UNIT lib_hot DIR geo
   COLD archive database database_reloader memory_file subdivisions
   LINK meridian_base meridian_net PkgConfig::MAXMINDDB ZLIB::ZLIB)
 meridian_module(meridian_steering_map UNIT lib_hot DIR steering
-  COLD drain_state map_text
+  COLD map_text
   LINK meridian_geo meridian_wire)
 meridian_module(meridian_verdicts UNIT lib_cold DIR verdicts LINK meridian_health)
 meridian_module(meridian_nodes UNIT lib_cold DIR nodes LINK meridian_http meridian_wire)

@@ -10,7 +10,7 @@ namespace meridian::name_server {
 // `meridian-dns --drain` or `--undrain`.
 struct DrainCommand {
   std::string region;
-  std::optional<steering::Drain> drain;  // nullopt ends the drain
+  std::optional<wire::Drain> drain;  // nullopt ends the drain
   // Either one names the name server. If both are empty, it has the default folder of --join.
   std::string config_file;
   std::string data_folder;

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "lib/steering/drain_state.h"
+#include "lib/wire/drain_state.h"
 
 namespace meridian::name_server {
 
@@ -15,24 +15,24 @@ namespace meridian::name_server {
 class EffectiveDrains {
  public:
   // `differs_from_log` is true if the leader's map, as the server knows it, does not reflect the drains.
-  using Callback = std::function<void(const steering::Drains& drains, bool differs_from_log)>;
+  using Callback = std::function<void(const wire::Drains& drains, bool differs_from_log)>;
   explicit EffectiveDrains(Callback changed) : changed_(std::move(changed)) {}
 
-  void set_logged(steering::LoggedDrains logged);
-  void set_local(steering::Drains local);
+  void set_logged(wire::LoggedDrains logged);
+  void set_local(wire::Drains local);
   // Takes the states of the neighbours that are heard; nullopt while there is a leader.
-  void set_neighbours(std::optional<std::vector<steering::DrainState>> neighbours);
+  void set_neighbours(std::optional<std::vector<wire::DrainState>> neighbours);
   // Returns what the neighbours may learn. It holds nothing from them, so no drain outlives its source.
-  const steering::DrainState& own() const { return own_; }
+  const wire::DrainState& own() const { return own_; }
 
  private:
   void update();
 
   const Callback changed_;
-  steering::DrainState own_;
-  std::vector<steering::DrainState> neighbours_;
-  steering::LoggedDrains newest_;  // from any source, and kept when that falls silent
-  std::pair<steering::Drains, bool> published_;
+  wire::DrainState own_;
+  std::vector<wire::DrainState> neighbours_;
+  wire::LoggedDrains newest_;  // from any source, and kept when that falls silent
+  std::pair<wire::Drains, bool> published_;
 };
 
 }  // namespace meridian::name_server

@@ -269,7 +269,7 @@ void FleetEventStream::apply_edge_record(const wire::Json& record) {
 void FleetEventStream::notify_state() {
   auto verdicts = verdicts_ | std::views::values | std::ranges::to<std::vector>();
   notify_if_changed(std::move(verdicts), notified_verdicts_, callbacks_.verdicts);
-  steering::Drains drains = ordered_;
+  wire::Drains drains = ordered_;
   for (const std::string& region : draining_.region_names()) drains.try_emplace(region);
   if (std::exchange(notified_draining_, drains) != drains) callbacks_.draining({era_, seq_, drains});
   notify_if_changed(edges_.participating_edges(), notified_edges_, callbacks_.edges);

@@ -16,8 +16,8 @@
 #include "lib/probe/observed_edges.h"
 #include "lib/recovery/hold_reporter.h"
 #include "lib/recovery/retained_state.h"
-#include "lib/steering/drain_state.h"
 #include "lib/steering/draining_regions.h"
+#include "lib/wire/drain_state.h"
 #include "lib/wire/event_stream_parser.h"
 #include "lib/wire/fleet_config.h"
 #include "lib/wire/steering_map_assembler.h"
@@ -36,7 +36,7 @@ class FleetEventStream {
     // Called with all current region health verdicts whenever one changes.
     std::function<void(const std::vector<wire::RegionHealthVerdict>&)> verdicts;
     // Called for each snapshot and each change, with the regions that are drained, or whose edges all are.
-    std::function<void(const steering::LoggedDrains&)> draining;
+    std::function<void(const wire::LoggedDrains&)> draining;
     // Called with the leader's serialized steering map (lib/steering) whenever it changes; nullptr if the log
     // has no map.
     std::function<void(const std::shared_ptr<const std::string>&)> map;
@@ -111,12 +111,12 @@ class FleetEventStream {
   wire::FleetConfigVersions fleet_;
   std::map<std::string, wire::RegionHealthVerdict> verdicts_;  // keyed by region name
   steering::DrainingRegions draining_;
-  steering::Drains ordered_;  // the kinds of those that have a drain entry
+  wire::Drains ordered_;  // the kinds of those that have a drain entry
   probe::ObservedEdges edges_;
   wire::SteeringMapAssembler map_;
   // The values that were last passed to the callbacks.
   std::optional<std::vector<wire::RegionHealthVerdict>> notified_verdicts_;
-  std::optional<steering::Drains> notified_draining_;
+  std::optional<wire::Drains> notified_draining_;
   std::optional<std::vector<probe::ObservedEdge>> notified_edges_;
   std::optional<std::shared_ptr<const std::string>> notified_map_;
   std::string notified_config_digest_;

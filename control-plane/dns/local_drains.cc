@@ -18,7 +18,7 @@ std::string local_drain_file(const std::string& folder, const std::string& regio
 }  // namespace
 
 Result<void> store_local_drain(const std::string& folder, const std::string& region,
-                               std::optional<steering::Drain> drain) {
+                               std::optional<wire::Drain> drain) {
   if (folder.empty())
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "a drain needs a data folder: set observe.data");
   const std::string file = local_drain_file(folder, region);
@@ -62,7 +62,7 @@ std::map<std::string, std::int64_t> LocalDrains::ages_ms() const {
   return ages;
 }
 
-void LocalDrains::set_drain(const std::string& region, std::optional<steering::Drain> drain) {
+void LocalDrains::set_drain(const std::string& region, std::optional<wire::Drain> drain) {
   if (const Result<void> stored = store_local_drain(deps_.folder, region, drain); !stored)
     deps_.logger.error("cannot change the drain of region " + region + ": " + stored.error().context);
   drain_at_ms_.erase(region);
@@ -72,7 +72,7 @@ void LocalDrains::set_drain(const std::string& region, std::optional<steering::D
 void LocalDrains::read_files() {
   if (deps_.folder.empty()) return;
   timer_.arm(kPollMs);
-  steering::Drains drained;
+  wire::Drains drained;
   std::string names;
   for (const std::string& region : regions_) {
     std::error_code error;
@@ -99,8 +99,7 @@ void LocalDrains::drain_failed_regions() {
   if (failed.size() == regions_.size()) failed.clear();
   drain_at_ms_ = failed;
   for (const auto& [region, due_ms] : failed) {
-    if (due_ms <= now_ms && !drained_.contains(region))
-      set_drain(region, steering::Drain{.is_withheld = true});
+    if (due_ms <= now_ms && !drained_.contains(region)) set_drain(region, wire::Drain{.is_withheld = true});
   }
 }
 

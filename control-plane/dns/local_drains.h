@@ -9,14 +9,14 @@
 #include "config/schema/fleet_config.h"
 #include "lib/base/logger.h"
 #include "lib/net/loop/event_loop.h"
-#include "lib/steering/drain_state.h"
+#include "lib/wire/drain_state.h"
 
 namespace meridian::name_server {
 
 // Begins a drain at the name server with this data folder, which may be running, or ends it with nullopt.
 // Each drain is a file, so no writer needs a lock. The file is empty, or holds the line "now" or "withheld".
 [[nodiscard]] Result<void> store_local_drain(const std::string& folder, const std::string& region,
-                                             std::optional<steering::Drain> drain);
+                                             std::optional<wire::Drain> drain);
 
 // The drains that a name server has without the control plane: those of `meridian-dns --drain`, and those of
 // manual failback while there is no leader. Runs on the main loop.
@@ -27,7 +27,7 @@ class LocalDrains {
     std::string folder;  // empty if the name server has none
     // Returns the failed regions while no leader can withhold them, and otherwise none.
     std::function<std::vector<std::string>()> leaderless_failures;
-    std::function<void(const steering::Drains&)> changed;
+    std::function<void(const wire::Drains&)> changed;
     Logger logger;
   };
 
@@ -44,13 +44,13 @@ class LocalDrains {
   // The first probes after a start may leave a region out for a shorter time than this.
   static constexpr std::int64_t kMinFailureMs = 3000;
 
-  void set_drain(const std::string& region, std::optional<steering::Drain> drain);
+  void set_drain(const std::string& region, std::optional<wire::Drain> drain);
   void read_files();
   void drain_failed_regions();
 
   const Dependencies deps_;
   std::vector<std::string> regions_;
-  steering::Drains drained_;
+  wire::Drains drained_;
   bool is_failback_manual_ = false;
   std::map<std::string, std::int64_t> drain_at_ms_;  // for each failed region
   Timer timer_;

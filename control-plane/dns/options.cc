@@ -95,8 +95,7 @@ config::CommandLineResult<config::DnsConfig> parse_command_line(int argc, const 
   if (const auto end = config::exec_service_installer(app)) return *end;
   if (app.count("--drain") + app.count("--undrain") > 0) {
     if (flags.check) return config::usage_error("meridian-dns", "--check cannot be combined with a drain");
-    const auto kind =
-        flags.undrain.empty() ? std::optional(steering::Drain{flags.drains_at_once}) : std::nullopt;
+    const auto kind = flags.undrain.empty() ? std::optional(wire::Drain{flags.drains_at_once}) : std::nullopt;
     drain = {flags.drain + flags.undrain, kind, flags.file, flags.joining.join.data_folder};
     return {std::nullopt, "", 0};
   }

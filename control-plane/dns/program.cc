@@ -91,13 +91,13 @@ Result<void> DnsServerProgram::init_zone() {
         health_monitor_ != nullptr && (stream_ == nullptr || !stream_->is_leader_reachable());
     return decides ? health_monitor_->failed_regions() : std::vector<std::string>();
   };
-  local_drains_ = std::make_unique<LocalDrains>(
-      LocalDrains::Dependencies{*loop_, data_folder_of(config_), leaderless_failures,
-                                [this](const steering::Drains& drains) {
-                                  drains_.set_local(drains);
-                                  share_zone_version();
-                                },
-                                process_logger()});
+  local_drains_ = std::make_unique<LocalDrains>(LocalDrains::Dependencies{*loop_, data_folder_of(config_),
+                                                                          leaderless_failures,
+                                                                          [this](const wire::Drains& drains) {
+                                                                            drains_.set_local(drains);
+                                                                            share_zone_version();
+                                                                          },
+                                                                          process_logger()});
   places_ = std::make_unique<geo::DatabaseReloader>(
       *loop_,
       [this](std::shared_ptr<const geo::GeoLocator> locator) {
@@ -178,7 +178,7 @@ Result<void> DnsServerProgram::connect_to_control_plane() {
            [this](const std::vector<wire::RegionHealthVerdict>& verdicts) {
              apply_control_plane_update(verdicts);
            },
-       .draining = [this](const steering::LoggedDrains& drains) { on_logged_drains(drains); },
+       .draining = [this](const wire::LoggedDrains& drains) { on_logged_drains(drains); },
        .map = [this](const std::shared_ptr<const std::string>& text) { on_steering_map(text); },
        .edges = [this](const std::vector<probe::ObservedEdge>& edges) { apply_control_plane_update(edges); },
        .own_steering = [this](bool is_held) { on_held_state(is_held); }},
@@ -227,7 +227,7 @@ void DnsServerProgram::set_health_verdicts(std::vector<wire::RegionHealthVerdict
   health_monitor_->set_leader_verdicts(std::move(verdicts));
 }
 
-void DnsServerProgram::on_logged_drains(const steering::LoggedDrains& drains) {
+void DnsServerProgram::on_logged_drains(const wire::LoggedDrains& drains) {
   drains_.set_logged(drains);
   share_zone_version();
   writes_->save("the drained regions", [this, drains] { return save_logged_drains(folder_, drains); });

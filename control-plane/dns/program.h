@@ -67,7 +67,7 @@ class DnsServerProgram {
   void apply_control_plane_update(const wire::FleetConfigVersion& new_config);
   void apply_control_plane_update(const std::vector<wire::RegionHealthVerdict>& verdicts);
   void apply_control_plane_update(const std::vector<probe::ObservedEdge>& edges);
-  void on_logged_drains(const steering::LoggedDrains& drains);
+  void on_logged_drains(const wire::LoggedDrains& drains);
   void share_zone_version();
   void set_health_verdicts(std::vector<wire::RegionHealthVerdict> verdicts);
   void on_steering_map(const std::shared_ptr<const std::string>& text);

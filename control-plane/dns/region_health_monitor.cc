@@ -88,8 +88,8 @@ bool hears_newer_zone(const probe::GossipingHealthObserver& observer, bool is_le
                              });
 }
 
-std::vector<steering::DrainState> neighbour_drains(const probe::GossipingHealthObserver& observer) {
-  std::vector<steering::DrainState> states;
+std::vector<wire::DrainState> neighbour_drains(const probe::GossipingHealthObserver& observer) {
+  std::vector<wire::DrainState> states;
   if (observer.gossip() == nullptr) return states;
   for (probe::ZoneVersion& each : observer.gossip()->zone_versions()) {
     if (each.drains) states.push_back(*std::move(each.drains));

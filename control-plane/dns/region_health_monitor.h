@@ -49,7 +49,7 @@ class RegionHealthMonitor {
     std::function<void()> on_outdated_changed = [] {};
     std::shared_ptr<ControlNodeAddresses> control_nodes = nullptr;  // needed without `observe`
     // Called before each count; see EffectiveDrains::set_neighbours().
-    std::function<void(std::optional<std::vector<steering::DrainState>>)> on_neighbour_drains = [](auto) {};
+    std::function<void(std::optional<std::vector<wire::DrainState>>)> on_neighbour_drains = [](auto) {};
   };
   [[nodiscard]] static Result<std::unique_ptr<RegionHealthMonitor>> create(const config::DnsConfig& config,
                                                                            Dependencies deps);

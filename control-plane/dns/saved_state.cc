@@ -96,7 +96,7 @@ Result<SavedControlPlaneState> read_saved_state(const std::string& folder) {
     if (!line.starts_with('{'))
       saved.drains.regions.try_emplace(line);
     else if (const Result<wire::Json> json = wire::Json::parse(line))
-      saved.drains = steering::parse_drain_state(*json).logged;
+      saved.drains = wire::parse_drain_state(*json).logged;
   }
   Result<std::optional<std::string>> map = read_private_file(folder + std::string(kMap), kMaxLinesBytes);
   if (!map) return Failure(map.error());
@@ -174,11 +174,11 @@ Result<void> save_observer_group(const std::string& folder, std::string_view tex
   return write_private_file(folder + std::string(kObserverGroup), text);
 }
 
-Result<void> save_logged_drains(const std::string& folder, const steering::LoggedDrains& drains) {
+Result<void> save_logged_drains(const std::string& folder, const wire::LoggedDrains& drains) {
   std::string lines, details;
   for (const auto& [region, drain] : drains.regions) lines += region + "\n";
   wire::JsonWriter writer(details);
-  write(steering::DrainState{drains}, writer);
+  write(wire::DrainState{drains}, writer);
   return write_private_file(folder + std::string(kDraining), lines + details + "\n");
 }
 

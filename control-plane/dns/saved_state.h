@@ -12,8 +12,8 @@
 #include "lib/base/result.h"
 #include "lib/probe/observed_edges.h"
 #include "lib/recovery/retained_state.h"
-#include "lib/steering/drain_state.h"
 #include "lib/steering/map.h"
+#include "lib/wire/drain_state.h"
 #include "lib/wire/verdict.h"
 
 // The last state received from the control plane. Saved in `control.data`, so that the name server can start
@@ -23,7 +23,7 @@ namespace meridian::name_server {
 struct SavedControlPlaneState {
   std::string fleet_config_text;  // fleet configuration text; empty if none was saved
   std::vector<wire::RegionHealthVerdict> verdicts;
-  steering::LoggedDrains drains;
+  wire::LoggedDrains drains;
   std::string map;  // the leader's serialized steering map; empty if there is none
   std::vector<probe::ObservedEdge> edges;
 };
@@ -49,8 +49,7 @@ struct SavedControlPlaneState {
 // Reads the serialized probe::ObserverDiscoveryResponse. Returns an empty string if none was saved.
 [[nodiscard]] Result<std::string> read_observer_group(const std::string& folder);
 [[nodiscard]] Result<void> save_observer_group(const std::string& folder, std::string_view text);
-[[nodiscard]] Result<void> save_logged_drains(const std::string& folder,
-                                              const steering::LoggedDrains& drains);
+[[nodiscard]] Result<void> save_logged_drains(const std::string& folder, const wire::LoggedDrains& drains);
 [[nodiscard]] Result<void> save_steering_map(const std::string& folder, std::string_view text);
 [[nodiscard]] Result<void> save_observed_edges(const std::string& folder,
                                                const std::vector<probe::ObservedEdge>& edges);

@@ -74,7 +74,7 @@ void ZoneUpdater::set_quic_probe_results(QuicProbeResults results) {
   schedule_rebuild();
 }
 
-void ZoneUpdater::set_drains(steering::Drains drains, bool differ_from_log) {
+void ZoneUpdater::set_drains(wire::Drains drains, bool differ_from_log) {
   sources_.drains = std::move(drains);
   sources_.do_drains_differ = differ_from_log;
   sources_.has_changed = true;

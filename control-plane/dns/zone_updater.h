@@ -18,8 +18,8 @@
 #include "lib/net/loop/blocking_thread.h"
 #include "lib/net/loop/event_loop.h"
 #include "lib/net/loop/retried_writes.h"
-#include "lib/steering/drain_state.h"
 #include "lib/steering/map.h"
+#include "lib/wire/drain_state.h"
 #include "lib/wire/verdict.h"
 
 namespace meridian::name_server {
@@ -47,7 +47,7 @@ class ZoneUpdater {
   void set_input_and_rebuild(std::vector<wire::RegionHealthVerdict> verdicts);
   void set_quic_probe_results(QuicProbeResults results);
   // Sets the regions from which clients are moved away; see EffectiveDrains::Callback.
-  void set_drains(steering::Drains drains, bool differ_from_log = false);
+  void set_drains(wire::Drains drains, bool differ_from_log = false);
   // While true, the leader's map is not followed, because it comes from a restored log.
   void set_own_steering(bool is_own);
   // Sets the steering map from the control plane's leader. With nullptr, the map is computed locally.
@@ -72,7 +72,7 @@ class ZoneUpdater {
     std::shared_ptr<const config::FleetZoneConfig> zone_config;
     std::shared_ptr<const ClientAreaIndex> areas;
     std::vector<wire::RegionHealthVerdict> verdicts;
-    steering::Drains drains;
+    wire::Drains drains;
     bool do_drains_differ = false;    // from those that the leader's map reflects
     bool is_leader_restored = false;  // true if set_own_steering() was on at any time since the last build
     control::steering::MapFollower follower;

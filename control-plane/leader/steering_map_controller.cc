@@ -22,12 +22,12 @@ bool affects_steering(const LogEntry& entry) {
 }
 
 // Returns the regions that an operator is draining, or whose edges are all draining.
-meridian::steering::Drains find_drains(const ClusterState& state) {
+wire::Drains find_drains(const ClusterState& state) {
   meridian::steering::DrainingRegions regions;
   for (const auto& [name, edge] : state.membership().edges()) {
     if (edge.has_joined()) regions.set_edge(name, edge.region, edge.draining);
   }
-  meridian::steering::Drains drains;
+  wire::Drains drains;
   for (const std::string& region : regions.region_names()) drains.try_emplace(region);
   for (const auto& [region, record] : state.steering_state().drains())
     drains[region] = {record.drain.at_once, record.drain.is_withheld};

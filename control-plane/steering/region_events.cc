@@ -26,7 +26,7 @@ void apply_health_verdict(const wire::RegionHealthVerdict& verdict, SteeringSnap
   set_faults(verdict.faults, *region);
 }
 
-void apply_drains(const meridian::steering::Drains& drains, SteeringSnapshot& to) {
+void apply_drains(const wire::Drains& drains, SteeringSnapshot& to) {
   for (Region& region : to.regions) {
     const auto drain = drains.find(region.name);
     region.draining = drain != drains.end();

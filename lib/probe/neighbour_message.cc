@@ -82,7 +82,7 @@ Result<NeighbourMessage> parse_message(std::string_view text) {
                     static_cast<std::uint32_t>(fields.read_number("checksum", UINT32_MAX)),
                     fields.read_bool_or("held", false)};
   if (const wire::Json* const drains = json->find("drains"); drains != nullptr && message.zone)
-    message.zone->drains = steering::parse_drain_state(*drains);
+    message.zone->drains = wire::parse_drain_state(*drains);
   if (const wire::Json* const view_json = fields.read_object("sight")) {
     Result<wire::ObserverHealthReport> seen = wire::parse_health_view(*view_json);
     if (!seen) return Failure(seen.error());

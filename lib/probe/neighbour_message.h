@@ -9,7 +9,7 @@
 #include "lib/base/aead.h"
 #include "lib/base/result.h"
 #include "lib/health/observers.h"
-#include "lib/steering/drain_state.h"
+#include "lib/wire/drain_state.h"
 #include "lib/wire/verdict.h"
 
 // The UDP message in which control nodes and name servers exchange their observations of region health.
@@ -19,8 +19,8 @@ namespace meridian::probe {
 // Identifies what a name server answers from. Servers with one configuration may have different serials.
 struct ZoneVersion {
   std::uint32_t serial = 0, checksum = 0;
-  bool is_held = false;                             // the server keeps a state that a restored log has lost
-  std::optional<steering::DrainState> drains = {};  // nullopt from an older release, or if there are too many
+  bool is_held = false;                         // the server keeps a state that a restored log has lost
+  std::optional<wire::DrainState> drains = {};  // nullopt from an older release, or if there are too many
   bool operator==(const ZoneVersion&) const = default;
 };
 

@@ -1,6 +1,6 @@
 #include "lib/base/check.h"
-#include "lib/steering/drain_state.h"
 #include "lib/steering/map.h"
+#include "lib/wire/drain_state.h"
 
 // Maps that DNS nodes read: everybody is served, and the map can be written and means the same then. So do
 // the drains that their neighbours send.
@@ -11,9 +11,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto json = wire::Json::parse(text)) {
     std::string written;
     wire::JsonWriter writer(written);
-    write(parse_drain_state(*json), writer);
+    write(wire::parse_drain_state(*json), writer);
     const auto read = wire::Json::parse(written);
-    CHECK(read && parse_drain_state(*read) == parse_drain_state(*json));
+    CHECK(read && wire::parse_drain_state(*read) == wire::parse_drain_state(*json));
   }
   const auto map = parse_steering_map(text);
   if (!map) return 0;

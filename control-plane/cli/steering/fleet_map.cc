@@ -24,7 +24,7 @@ Failure not_a_map(const std::string& why) {
 Result<void> apply_region_states(const wire::Json& answer, control::steering::SteeringSnapshot& to) {
   const wire::Json* const regions = answer.find("regions");
   if (regions == nullptr) return not_a_map("`regions` is missing");
-  steering::Drains drains;
+  wire::Drains drains;
   for (const wire::Json& region : regions->items()) {
     const Result<wire::RegionHealthVerdict> verdict = wire::parse_verdict(region);
     if (!verdict) return not_a_map(verdict.error().context);

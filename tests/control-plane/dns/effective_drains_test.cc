@@ -10,9 +10,9 @@ namespace meridian::name_server {
 namespace {
 
 struct DrainingServer {
-  steering::Drains followed;
+  wire::Drains followed;
   bool differs_from_log = false;
-  EffectiveDrains drains{[this](const steering::Drains& now, bool differs) {
+  EffectiveDrains drains{[this](const wire::Drains& now, bool differs) {
     followed = now;
     differs_from_log = differs;
   }};
@@ -25,7 +25,7 @@ TEST(EffectiveDrains, WithoutALeaderAllServersFollowTheLatestLogThatAnyOfThemHas
   for (unsigned seed = 0; seed < 500; ++seed) {
     std::mt19937 random(seed);
     std::deque<DrainingServer> servers(2 + random() % 4);
-    steering::LoggedDrains log{.era = seed};
+    wire::LoggedDrains log{.era = seed};
     std::vector<std::string> latest_seen;
     for (DrainingServer& server : servers) server.drains.set_logged(log);
     for (log.seq = 1; log.seq < 12; ++log.seq) {
@@ -39,14 +39,14 @@ TEST(EffectiveDrains, WithoutALeaderAllServersFollowTheLatestLogThatAnyOfThemHas
     }
     for (DrainingServer& server : servers) {
       const std::vector<std::string> own = server.regions();
-      std::vector<steering::DrainState> others;
+      std::vector<wire::DrainState> others;
       for (const DrainingServer& other : servers) {
         if (&other != &server) others.push_back(other.drains.own());
       }
       server.drains.set_neighbours(others);
       EXPECT_EQ(server.regions(), latest_seen) << seed;
       EXPECT_EQ(server.differs_from_log, own != latest_seen) << seed;
-      server.drains.set_neighbours(std::vector<steering::DrainState>());
+      server.drains.set_neighbours(std::vector<wire::DrainState>());
       EXPECT_EQ(server.regions(), latest_seen) << "the neighbours have fallen silent; seed " << seed;
       server.drains.set_neighbours(std::nullopt);
       EXPECT_EQ(server.regions(), own) << "a leader is back; seed " << seed;
@@ -57,20 +57,20 @@ TEST(EffectiveDrains, WithoutALeaderAllServersFollowTheLatestLogThatAnyOfThemHas
 TEST(EffectiveDrains, PositionsOfAnotherEraAreNotCompared) {
   DrainingServer server;
   server.drains.set_logged({1, 5, {{"eu", {}}}});
-  server.drains.set_neighbours(std::vector{steering::DrainState{.logged = {2, 900}}});
+  server.drains.set_neighbours(std::vector{wire::DrainState{.logged = {2, 900}}});
   EXPECT_THAT(server.regions(), testing::ElementsAre("eu"));
 }
 
 TEST(EffectiveDrains, ALocalDrainSpreadsFromHalfOfTheServersAndEndsWithThem) {
-  const steering::DrainState holding{.local = {{"eu", {.is_withheld = true}}}}, other;
+  const wire::DrainState holding{.local = {{"eu", {.is_withheld = true}}}}, other;
   DrainingServer server;
   server.drains.set_neighbours(std::vector{holding, other});
   EXPECT_THAT(server.regions(), testing::IsEmpty());
   server.drains.set_neighbours(std::vector{holding, holding});
-  EXPECT_EQ(server.followed, (steering::Drains{{"eu", {.at_once = true, .is_withheld = true}}}));
-  EXPECT_EQ(server.drains.own(), steering::DrainState());
+  EXPECT_EQ(server.followed, (wire::Drains{{"eu", {.at_once = true, .is_withheld = true}}}));
+  EXPECT_EQ(server.drains.own(), wire::DrainState());
   server.drains.set_local({{"eu", {}}});
-  EXPECT_EQ(server.followed, (steering::Drains{{"eu", {}}})) << "an operator's drain prevails";
+  EXPECT_EQ(server.followed, (wire::Drains{{"eu", {}}})) << "an operator's drain prevails";
   server.drains.set_local({});
   server.drains.set_neighbours(std::vector{other, other});
   EXPECT_THAT(server.regions(), testing::IsEmpty());

@@ -289,8 +289,7 @@ class RestartableServer {
   }
   void learn(Knowledge known) {
     zones_->set_input_and_rebuild(known.is_eu_dead ? dead("eu") : std::vector<wire::RegionHealthVerdict>());
-    zones_->set_drains(known.is_eu_drained ? steering::Drains{{"eu", {}}} : steering::Drains(),
-                       known.is_eu_drained);
+    zones_->set_drains(known.is_eu_drained ? wire::Drains{{"eu", {}}} : wire::Drains(), known.is_eu_drained);
   }
   std::string own_map_file() const { return folder_.path() + "/own-map"; }
   // Returns how many of 200 networks are sent to eu.

@@ -58,12 +58,12 @@ TEST(OverloadDetector, TrafficThatBeginsAfterTheDelayDoesNotExplainIt) {
   EXPECT_EQ(uplink.run(60, 500, 500, kAlwaysSlow), 0);
 }
 
-TEST(OverloadDetector, AnOverloadEndsAtOnceIfTheClientsVanishOrTheDelayOutlastsThem) {
-  for (const auto& [rate, slow_above] : {std::pair(0.0, kNeverSlow), std::pair(50.0, kAlwaysSlow)}) {
+TEST(OverloadDetector, AnOverloadEndsAtOnceIfTheClientsVanishAndLaterIfTheDelayOutlastsThem) {
+  for (const auto& [rate, seconds] : {std::pair(0.0, 4), std::pair(50.0, 34)}) {
     Uplink uplink{std::mt19937(1)};
     uplink.run(60, 100, 100, 150);
     EXPECT_GT(uplink.run(10, 300, 300, 150), 7);
-    uplink.run(3, rate, rate, slow_above);
+    EXPECT_GE(uplink.run(seconds, rate, rate, kAlwaysSlow), seconds - 4) << rate;
     EXPECT_FALSE(uplink.detector.is_overloaded()) << rate;
   }
 }

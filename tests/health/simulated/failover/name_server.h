@@ -75,7 +75,7 @@ class NameServer {
   Edition edition_;
   // What is kept through a restart.
   std::vector<wire::RegionHealthVerdict> leaders_;
-  steering::Drains draining_;
+  wire::Drains draining_;
   std::shared_ptr<const steering::SteeringMap> map_;
   verdicts::LocalHealthVerdicts own_;
   std::shared_ptr<const control::ClusterState> followed_;

@@ -1,41 +1,41 @@
-#include "lib/steering/drain_state.h"
+#include "lib/wire/drain_state.h"
 
 #include <algorithm>
 #include <ranges>
 
 #include "lib/wire/names.h"
 
-namespace meridian::steering {
+namespace meridian::wire {
 namespace {
 
-void write_drains(const Drains& drains, wire::JsonWriter& to) {
+void write_drains(const Drains& drains, JsonWriter& to) {
   to.begin_object();
   for (const auto& [region, drain] : drains)
     to.key(region).string(std::string(drain.at_once ? "n" : "").append(drain.is_withheld ? "w" : ""));
   to.end_object();
 }
 
-Drains parse_drains(const wire::Json* json) {
+Drains parse_drains(const Json* json) {
   Drains drains;
   if (json == nullptr) return drains;
   for (const auto& [region, flags] : std::views::zip(json->member_names(), json->items())) {
-    if (wire::is_edge_name(region)) drains[region] = {flags.text().contains('n'), flags.text().contains('w')};
+    if (is_edge_name(region)) drains[region] = {flags.text().contains('n'), flags.text().contains('w')};
   }
   return drains;
 }
 
 }  // namespace
 
-void write(const DrainState& state, wire::JsonWriter& to) {
+void write(const DrainState& state, JsonWriter& to) {
   to.begin_object().key("era").number(state.logged.era).key("seq").number(state.logged.seq);
   if (!state.logged.regions.empty()) write_drains(state.logged.regions, to.key("logged"));
   if (!state.local.empty()) write_drains(state.local, to.key("local"));
   to.end_object();
 }
 
-DrainState parse_drain_state(const wire::Json& json) {
+DrainState parse_drain_state(const Json& json) {
   const auto number = [&json](std::string_view name) {
-    const wire::Json* const value = json.find(name);
+    const Json* const value = json.find(name);
     return value == nullptr ? 0 : value->number().value_or(0);
   };
   return {{number("era"), number("seq"), parse_drains(json.find("logged"))},
@@ -59,4 +59,4 @@ Drains find_common_drains(std::span<const DrainState> servers) {
   return common;
 }
 
-}  // namespace meridian::steering
+}  // namespace meridian::wire

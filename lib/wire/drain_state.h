@@ -7,11 +7,11 @@
 
 #include "lib/wire/json.h"
 
-namespace meridian::steering {
+namespace meridian::wire {
 
 struct Drain {
   bool at_once = false;      // the clients leave in one step
-  bool is_withheld = false;  // see wire::RegionDrain
+  bool is_withheld = false;  // see RegionDrain
   bool operator==(const Drain&) const = default;
 };
 using Drains = std::map<std::string, Drain>;  // by region
@@ -32,13 +32,13 @@ struct DrainState {
 
 // Writes {"era":7,"seq":52,"logged":{"eu":"n"},"local":{"us":"w"}}, with "n" for `at_once` and "w" for
 // `is_withheld`.
-void write(const DrainState& state, wire::JsonWriter& to);
+void write(const DrainState& state, JsonWriter& to);
 // Ignores whatever it does not know.
-DrainState parse_drain_state(const wire::Json& json);
+DrainState parse_drain_state(const Json& json);
 
 // Adds `more`. Of two drains of a region, the faster one and that of an operator prevail.
 void merge_drains(const Drains& more, Drains& to);
 // Returns the regions that at least half of the name servers have drained locally.
 Drains find_common_drains(std::span<const DrainState> servers);
 
-}  // namespace meridian::steering
+}  // namespace meridian::wire

@@ -1,10 +1,10 @@
-#include "lib/steering/drain_state.h"
+#include "lib/wire/drain_state.h"
 
 #include <gtest/gtest.h>
 
 #include <random>
 
-namespace meridian::steering {
+namespace meridian::wire {
 namespace {
 
 TEST(DrainState, SurvivesSerializationAndAnyDamageGivesOnlyNamesOfRegions) {
@@ -16,11 +16,11 @@ TEST(DrainState, SurvivesSerializationAndAnyDamageGivesOnlyNamesOfRegions) {
         (*drains)["r" + std::to_string(random() % 9)] = {random() % 2 == 0, random() % 2 == 0};
     }
     std::string text;
-    wire::JsonWriter writer(text);
+    JsonWriter writer(text);
     write(state, writer);
-    EXPECT_EQ(parse_drain_state(wire::Json::parse(text).value()), state) << text;
+    EXPECT_EQ(parse_drain_state(Json::parse(text).value()), state) << text;
     text[random() % text.size()] = static_cast<char>(' ' + random() % 95);
-    const Result<wire::Json> damaged = wire::Json::parse(text);
+    const Result<Json> damaged = Json::parse(text);
     if (!damaged) continue;
     for (const auto& [region, drain] : parse_drain_state(*damaged).logged.regions)
       EXPECT_EQ(region.find_first_of(" /\"{"), std::string::npos) << text;
@@ -29,8 +29,8 @@ TEST(DrainState, SurvivesSerializationAndAnyDamageGivesOnlyNamesOfRegions) {
 
 TEST(DrainState, ValuesOfOtherTypesAreIgnored) {
   for (const char* const text : {"[]", "7", R"({"era":"x","seq":-1,"logged":["eu"],"local":3})"})
-    EXPECT_EQ(parse_drain_state(wire::Json::parse(text).value()), DrainState()) << text;
+    EXPECT_EQ(parse_drain_state(Json::parse(text).value()), DrainState()) << text;
 }
 
 }  // namespace
-}  // namespace meridian::steering
+}  // namespace meridian::wire
