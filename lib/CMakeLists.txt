@@ -17,7 +17,7 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
 endif()
 meridian_module(meridian_wire UNIT lib_hot DIR wire
   COLD area_traffic block edge_condition event event_stream_parser fault_summary fleet_config fleet_entries fleet_join edge_record_view hot_object join json_object_reader json_format
-    rate_limit_usage steering_map_assembler managed_certificate name_server_report problem_catalogue purge purge_retention region_drain drain_state report rollout_plan secret site_traffic verdict
+    rate_limit_usage steering_map_assembler managed_certificate name_server_report problem_catalogue purge purge_retention region_drain report rollout_plan secret site_traffic verdict
   LINK meridian_base)
 meridian_module(meridian_stats UNIT lib_hot DIR stats
   COLD impairment_detector open_metrics_text process prometheus_text registry sourced_values table

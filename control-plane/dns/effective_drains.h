@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "lib/wire/drain_state.h"
+#include "lib/wire/region_drain.h"
 
 namespace meridian::name_server {
 

@@ -17,9 +17,9 @@
 #include "lib/recovery/hold_reporter.h"
 #include "lib/recovery/retained_state.h"
 #include "lib/steering/draining_regions.h"
-#include "lib/wire/drain_state.h"
 #include "lib/wire/event_stream_parser.h"
 #include "lib/wire/fleet_config.h"
+#include "lib/wire/region_drain.h"
 #include "lib/wire/steering_map_assembler.h"
 #include "lib/wire/verdict.h"
 

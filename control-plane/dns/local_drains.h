@@ -9,7 +9,7 @@
 #include "config/schema/fleet_config.h"
 #include "lib/base/logger.h"
 #include "lib/net/loop/event_loop.h"
-#include "lib/wire/drain_state.h"
+#include "lib/wire/region_drain.h"
 
 namespace meridian::name_server {
 

@@ -13,7 +13,7 @@
 #include "lib/probe/observed_edges.h"
 #include "lib/recovery/retained_state.h"
 #include "lib/steering/map.h"
-#include "lib/wire/drain_state.h"
+#include "lib/wire/region_drain.h"
 #include "lib/wire/verdict.h"
 
 // The last state received from the control plane. Saved in `control.data`, so that the name server can start

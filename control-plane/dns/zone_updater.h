@@ -19,7 +19,7 @@
 #include "lib/net/loop/event_loop.h"
 #include "lib/net/loop/retried_writes.h"
 #include "lib/steering/map.h"
-#include "lib/wire/drain_state.h"
+#include "lib/wire/region_drain.h"
 #include "lib/wire/verdict.h"
 
 namespace meridian::name_server {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "control-plane/steering/snapshot.h"
-#include "lib/wire/drain_state.h"
+#include "lib/wire/region_drain.h"
 
 // Applies runtime events (health verdicts and drains) to the regions of a steering snapshot.
 namespace meridian::control::steering {

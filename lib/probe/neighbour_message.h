@@ -9,7 +9,7 @@
 #include "lib/base/aead.h"
 #include "lib/base/result.h"
 #include "lib/health/observers.h"
-#include "lib/wire/drain_state.h"
+#include "lib/wire/region_drain.h"
 #include "lib/wire/verdict.h"
 
 // The UDP message in which control nodes and name servers exchange their observations of region health.

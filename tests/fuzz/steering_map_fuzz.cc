@@ -1,6 +1,6 @@
 #include "lib/base/check.h"
 #include "lib/steering/map.h"
-#include "lib/wire/drain_state.h"
+#include "lib/wire/region_drain.h"
 
 // Maps that DNS nodes read: everybody is served, and the map can be written and means the same then. So do
 // the drains that their neighbours send.

@@ -1,4 +1,4 @@
-#include "lib/wire/drain_state.h"
+#include "lib/wire/region_drain.h"
 
 #include <gtest/gtest.h>
 
