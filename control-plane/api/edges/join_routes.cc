@@ -334,8 +334,8 @@ void JoinRoutes::declare_addresses(const ApiRequest& request) {
           "Another process runs the edge " + name + ", and keeps its addresses until it ends.")};
     if (decision->to_evict != nullptr)
       return {std::nullopt, "edge", make_edge_left_payload(*decision->to_evict)};
-    if (decision->refusal && decision->edge == *edge) return {*decision->refusal};
-    if (decision->refusal) return {*decision->refusal, "edge", make_edge_change_payload(decision->edge)};
+    if (decision->refusal && decision->edge == *edge) return {decision->refusal};
+    if (decision->refusal) return {decision->refusal, "edge", make_edge_change_payload(decision->edge)};
     const AdmissionRecord* const admission = state.joins().find_admission(name);
     const bool awaits_acme = !settings_.has_certificates && !joining.declaration.acme_addresses.empty();
     // The repetitions correct a record that a clone or a restored log has changed. Clones that do not
