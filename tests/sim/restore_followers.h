@@ -81,9 +81,9 @@ inline std::unique_ptr<name_server::FleetEventStream> follow_as_name_server(
   config.silence_ms = 2000;
   config.retry_ms = 500;
   const auto ignore = [](const auto&) {};
-  const auto set_drains = [&view](const std::vector<std::string>& regions) {
+  const auto set_drains = [&view](const wire::LoggedDrains& drains) {
     std::erase_if(view, [](const auto& each) { return each.first.starts_with("drain"); });
-    for (const std::string& region : regions) view["drain " + region] = "yes";
+    for (const auto& [region, drain] : drains.regions) view["drain " + region] = "yes";
   };
   return *name_server::FleetEventStream::create(
       loop, config, std::make_shared<ControlNodeAddresses>(nodes),
